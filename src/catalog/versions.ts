@@ -3,6 +3,7 @@
  * Read from Talos' `pkg/machinery/compatibility`, its constants and release notes, and from operators' reports.
  */
 import { IchorError } from '../base/errors.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
 import { RELEASE_ROWS, type TalosRelease } from './releases.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
@@ -183,16 +184,14 @@ export function versionAdvice(
   }
   if (version.prerelease !== undefined) {
     findings.push({
-      severity: 'warning',
-      rule: 'talos-prerelease',
+      ...byRule('talos-prerelease'),
       message: `Talos ${tagOf(talos)} is a pre-release`,
       hint: 'Use a release for a cluster that matters.',
     });
   }
   if (isNewerThanCatalogue(talos)) {
     findings.push({
-      severity: 'notice',
-      rule: 'talos-newer-than-catalogue',
+      ...byRule('talos-newer-than-catalogue'),
       message: `Talos ${tagOf(talos)} is newer than the catalogue (${NEWEST.minor}): Ichor checks its configs, extensions and partitions by the rules of ${NEWEST.minor}`,
     });
   }
@@ -224,8 +223,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
   const findings = [...versionAdvice(to)];
   if (distance > 1) {
     findings.push({
-      severity: 'error',
-      rule: 'talos-upgrade-skips-minor',
+      ...byRule('talos-upgrade-skips-minor'),
       message: `from Talos ${tagOf(from)} to ${tagOf(to)} skips ${distance - 1 === 1 ? 'a minor' : `${distance - 1} minors`}`,
       hint: `Go by ${upgradePath(from, to).join(', then ')}.`,
       source,

@@ -1,11 +1,12 @@
 /** Gathers the parts that hardware, extensions and arguments add to an image, each with its reason. */
+import { IchorError } from '../base/errors.ts';
 import { findExtension, shortName } from '../catalog/extensions/extensions.ts';
 import type { CatalogFinding } from '../catalog/finding.ts';
 import { findHardware } from '../catalog/hardware/hardware.ts';
 import type { HardwareProfile } from '../catalog/hardware/profile.ts';
 import { findKernelArgument, isRemoval, keyOf } from '../catalog/kernel-args/kernel-args.ts';
 import { isAtLeastMinor, tagOf } from '../catalog/version.ts';
-import { IchorError } from '../base/errors.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import type { SchematicOverlay } from '../talos/schematic/schematic.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
 import { isPublicFactory } from './urls.ts';
@@ -49,15 +50,13 @@ function profileFindings(
   }
   if (profile.arch !== undefined && profile.arch !== arch) {
     findings.push({
-      severity: 'error',
-      rule: 'hardware-architecture',
+      ...byRule('hardware-architecture'),
       message: `${name} is ${profile.arch}, and the machine is ${arch}`,
     });
   }
   if (profile.extensions.length === 0 && profile.overlay === undefined && notes !== undefined) {
     findings.push({
-      severity: 'notice',
-      rule: 'hardware-without-extension',
+      ...byRule('hardware-without-extension'),
       message: `${name}: ${notes.join(' ')}`,
       source,
     });

@@ -5,6 +5,7 @@ import type { CatalogFinding } from '../catalog/finding.ts';
 import type { KernelModule } from '../catalog/hardware/profile.ts';
 import { lintKernelArgs } from '../catalog/kernel-args/kernel-args.ts';
 import { isAtLeastMinor, tagOf } from '../catalog/version.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import type { CollectedExtensions } from './collect-parts.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
 import { isPublicFactory } from './urls.ts';
@@ -55,8 +56,7 @@ function lintMeta({
   const findings: CatalogFinding[] = [];
   if (meta.length > 0 && isPublicFactory(factory)) {
     findings.push({
-      severity: 'notice',
-      rule: 'meta-public',
+      ...byRule('meta-public'),
       message:
         'META values in a schematic can be read at the public factory by anyone who knows its id, and every node needs an image of its own',
     });
@@ -69,13 +69,12 @@ function lintMeta({
     });
     if (!isAtLeastMinor(talos, '1.12'))
       findings.push({
-        severity: 'error',
-        rule: 'embedded-config-too-new',
+        ...byRule('embedded-config-too-new'),
         message: `Talos ${tagOf(talos)} does not read an embedded configuration; 1.12 does`,
       });
   }
   if (secureboot === true && bootloader === 'grub')
-    findings.push({ severity: 'error', rule: 'secureboot-grub', message: 'Secure Boot needs sd-boot, not grub' });
+    findings.push({ ...byRule('secureboot-grub'), message: 'Secure Boot needs sd-boot, not grub' });
   return findings;
 }
 

@@ -1,4 +1,5 @@
 /** Finds the reasons why a patch cannot be read: every key that its Talos does not have, each at its place and with the nearest known one. */
+import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { NodeSpec, Patch } from '../spec/model.ts';
 import { decodeDocuments } from '../talos/documents/decode.ts';
@@ -14,8 +15,7 @@ export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding
     const where = placeInPatch(patch, problem.path, problem.position);
     return [
       {
-        severity: 'error',
-        rule: 'patch-unknown-key',
+        ...byRule('patch-unknown-key'),
         message: `Talos ${node.talos} has no key \`${pathText(problem.path)}\`${problem.document?.kind === 'v1alpha1' ? '' : ` in ${problem.document?.kind}`}`,
         node: node.name,
         ...(problem.hint === undefined ? {} : { hint: problem.hint }),

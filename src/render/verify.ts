@@ -3,13 +3,14 @@
  * values that nobody filled in. Each finding has the place where the value was set.
  */
 import type { SourcePosition } from '../base/errors.ts';
+import type { RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { createPatchReader } from '../spec/patch-facts.ts';
 import { mayBeUnfilled, unfilledFinding, unfilledIn } from '../spec/unfilled.ts';
 import type { Document } from '../talos/documents-text.ts';
 import { pathText, type ConfigFinding } from '../talos/documents/finding.ts';
-import { validateWritten } from '../talos/validate/validate.ts';
 import type { ValidationMode } from '../talos/validate/rule.ts';
+import { validateWritten } from '../talos/validate/validate.ts';
 import type { RenderInput } from './layers.ts';
 import { replay, setterOf, type DocumentName, type Replay } from './provenance.ts';
 import type { RenderedNode } from './renderer.ts';
@@ -21,7 +22,7 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: modeOf(node.platform) });
   const places = new Places(input);
   const doubts = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
-  const told = (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: string): readonly Finding[] =>
+  const told = (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: RuleId): readonly Finding[] =>
     findings.map((finding) => ({
       severity,
       rule,

@@ -5,6 +5,7 @@
 import { IchorError, messageOf, type SourcePosition } from '../base/errors.ts';
 import { inspectCertificate, keyMatchesCertificate, readCertificate } from '../pki/inspect.ts';
 import { algorithmOf, readPrivateKey } from '../pki/keys.ts';
+import { byRule, type RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { BundleCertificate, SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem } from './bundle.ts';
@@ -53,7 +54,7 @@ type Problem = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'> & { reado
 
 function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[] {
   const problems: Problem[] = [];
-  const error = (path: string, rule: string, message: string): void =>
+  const error = (path: string, rule: RuleId, message: string): void =>
     void problems.push({ severity: 'error', rule, path, message });
   if (bytesOf(cluster.secret) !== 32) {
     error(
@@ -105,7 +106,7 @@ function checkServiceAccount({ certs }: SecretsBundle): Problem[] {
     algorithmOf(readPrivateKey(decodePem(certs.k8sserviceaccount.key)));
     return [];
   } catch (reason) {
-    return [{ severity: 'error', rule: 'bundle-key', path: 'certs.k8sserviceaccount.key', message: messageOf(reason) }];
+    return [{ ...byRule('bundle-key'), path: 'certs.k8sserviceaccount.key', message: messageOf(reason) }];
   }
 }
 
@@ -117,16 +118,14 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
     const problems = now === undefined ? [] : checkLifetime(`${path}.crt`, facts, now);
     if (!facts.isAuthority) {
       problems.push({
-        severity: 'error',
-        rule: 'bundle-authority',
+        ...byRule('bundle-authority'),
         path: `${path}.crt`,
         message: 'is not the certificate of an authority',
       });
     }
     if (!keyMatchesCertificate(decodePem(pair.key), certificate)) {
       problems.push({
-        severity: 'error',
-        rule: 'bundle-key',
+        ...byRule('bundle-key'),
         path: `${path}.key`,
         message: 'does not belong to the certificate beside it',
         hint: 'Take both from the same backup; nodes would refuse everything signed with this key.',
@@ -134,7 +133,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
     }
     return problems;
   } catch (reason) {
-    return [{ severity: 'error', rule: 'bundle-certificate', path, message: messageOf(reason) }];
+    return [{ ...byRule('bundle-certificate'), path, message: messageOf(reason) }];
   }
 }
 
@@ -146,14 +145,13 @@ function checkLifetime(
   const day = (date: Date): string => date.toISOString().slice(0, 10);
   if (facts.notAfter.getTime() <= now.getTime()) {
     const hint = 'Rotate this authority; until then nothing that it signed is trusted.';
-    return [{ severity: 'error', rule: 'bundle-expired', path, message: `ended on ${day(facts.notAfter)}`, hint }];
+    return [{ ...byRule('bundle-expired'), path, message: `ended on ${day(facts.notAfter)}`, hint }];
   }
   if (facts.notBefore.getTime() > now.getTime()) {
     const hint = 'Look at the clock of this machine, or of the one that made the bundle.';
     return [
       {
-        severity: 'error',
-        rule: 'bundle-not-yet-valid',
+        ...byRule('bundle-not-yet-valid'),
         path,
         message: `begins only on ${day(facts.notBefore)}`,
         hint,
@@ -163,8 +161,7 @@ function checkLifetime(
   if (facts.notAfter.getTime() - now.getTime() < AUTHORITY_WARNING_MS) {
     return [
       {
-        severity: 'warning',
-        rule: 'bundle-expires',
+        ...byRule('bundle-expires'),
         path,
         message: `ends on ${day(facts.notAfter)}`,
         hint: 'Plan its rotation.',

@@ -4,10 +4,11 @@
  */
 import { basename } from 'node:path';
 import type { SourcePosition } from '../base/errors.ts';
+import { shellWord } from '../base/shell-word.ts';
 import { parsePem } from '../pki/pem.ts';
+import type { RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { isSopsText } from './sops/file.ts';
-import { shellWord } from '../base/shell-word.ts';
 
 export interface TrackedFile {
   readonly path: string;
@@ -40,11 +41,11 @@ export async function readTrackedFiles(
 
 interface Hit {
   readonly offset: number;
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly what: string;
 }
 
-const PATTERNS: readonly { readonly rule: string; readonly what: string; readonly pattern: RegExp }[] = [
+const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonly pattern: RegExp }[] = [
   { rule: 'plaintext-identity', what: 'an age identity', pattern: /AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{20,}/g },
   {
     rule: 'plaintext-auth-key',

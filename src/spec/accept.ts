@@ -1,7 +1,7 @@
 /** `accept`: warnings that the owner of the file has decided to live with. */
 import { optional } from '../base/record.ts';
 import { nearest } from '../catalog/nearest.ts';
-import { RULES, whyNotAcceptable, type Rule } from '../reference/rules/rules.ts';
+import { byRule, RULES, whyNotAcceptable, type Rule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
 import type { Acceptance, Cluster } from './model.ts';
 
@@ -30,8 +30,7 @@ export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
     const where = cluster.originOf(['accept', index, 'rule'])?.where;
     return [
       {
-        severity: 'warning',
-        rule: 'accept-invalid',
+        ...byRule('accept-invalid'),
         message: `\`${name}\` cannot be accepted: ${why}`,
         hint: guess === undefined ? 'Remove the entry.' : `Did you mean \`${guess}\`?`,
         ...optional('where', where),
@@ -56,8 +55,7 @@ export function unusedAcceptances(
     const isPartly = idle !== undefined && idle.length < (entry.nodes?.length ?? 0);
     return [
       {
-        severity: 'warning',
-        rule: 'accept-unused',
+        ...byRule('accept-unused'),
         message: `\`${entry.rule}\` is accepted, but is not reported${idle === undefined ? ' any more' : ` for ${idle.join(', ')}`}`,
         hint: isOfCluster
           ? 'The warning is about the cluster, not one node: remove `nodes` from the entry.'

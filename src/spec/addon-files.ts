@@ -1,6 +1,7 @@
 /** Manifests and charts beside the cluster file: a changed one is an upgrade of its add-on, and a missing one is found before any step. */
 import { createHash } from 'node:crypto';
 import { installWants } from '../catalog/features/addon.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import { isPath } from './chart-mirror.ts';
 import type { Finding } from './finding.ts';
 import { gitOpsOf, type RepositoryWants } from './gitops.ts';
@@ -22,8 +23,7 @@ export function readAddonFiles(
     }
     const where = cluster.originOf(path)?.where;
     findings.push({
-      severity: 'error',
-      rule: 'manifest-not-found',
+      ...byRule('manifest-not-found'),
       message: `the manifest ${place} cannot be read: there is no such file`,
       hint: 'The path is relative to the cluster file.',
       ...(where && { where }),

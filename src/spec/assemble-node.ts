@@ -1,12 +1,18 @@
 /** One machine of the model: its short forms (`disk: nvme`, `address: 10.0.4.101`, `taints: {x: NoSchedule}`) written out. */
-import { splitPins } from '../catalog/extensions/pins.ts';
-import type { BootPolicy } from '../catalog/boot.ts';
+import { optional } from '../base/record.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
+import type { BootPolicy } from '../catalog/boot.ts';
+import { splitPins } from '../catalog/extensions/pins.ts';
 import { findBoard } from '../catalog/hardware/boards.ts';
-import type { AssembleInput } from './assembly.ts';
-import { originAt, withV } from './assembly.ts';
+import { byRule } from '../reference/rules/rules.ts';
+import { diskPathExpression } from '../talos/disk-path.ts';
+import { withMeta } from './assemble-meta.ts';
+import { virtualMachineOf } from './assemble-virtual-machine.ts';
+import { originAt, withV, type AssembleInput } from './assembly.ts';
+import { withDataDisk } from './data-disk.ts';
 import type { Finding } from './finding.ts';
 import { parseCidr, parseIp } from './ip.ts';
+import { madeMac } from './made-identity.ts';
 import type {
   ClusterNetwork,
   DiskSelector,
@@ -20,20 +26,13 @@ import type {
   Taint,
   Volume,
 } from './model.ts';
-import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node.ts';
-import { diskPathExpression } from '../talos/disk-path.ts';
-import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
-import { virtualMachineOf } from './assemble-virtual-machine.ts';
-import { withMeta } from './assemble-meta.ts';
-import { madeMac } from './made-identity.ts';
+import { withNodeValues } from './patch-variables.ts';
 import { powerOf } from './power.ts';
+import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node.ts';
 import { beside, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
-import type { Path } from './tree.ts';
-import { treeAt } from './tree.ts';
-import { withDataDisk } from './data-disk.ts';
-import { withNodeValues } from './patch-variables.ts';
-import { optional } from '../base/record.ts';
+import { treeAt, type Path } from './tree.ts';
+import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -386,8 +385,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     }
     if (isEmptyYaml(text))
       report(assembly, ['patches', index], {
-        severity: 'warning',
-        rule: 'empty-file',
+        ...byRule('empty-file'),
         message: `patch file ${path} is empty, or has only comments: it changes nothing`,
         hint: 'Save the patch into it, or take it off the list.',
       });

@@ -1,10 +1,10 @@
 /** Makes the model out of a checked document: defaults, units and short forms become what `model.ts` promises. */
+import { byRule } from '../reference/rules/rules.ts';
 import { readAddonFiles } from './addon-files.ts';
 import { cniOf, placesOf } from './assemble-cni.ts';
-import { spreadOverHosts } from './assemble-virtual-machine.ts';
 import { assembleNode } from './assemble-node.ts';
-import type { AssembleInput } from './assembly.ts';
-import { originAt, withV } from './assembly.ts';
+import { spreadOverHosts } from './assemble-virtual-machine.ts';
+import { originAt, withV, type AssembleInput } from './assembly.ts';
 import { backupOf } from './backup.ts';
 import { chartBeside } from './chart-mirror.ts';
 import { IPV4_RANGES } from './default-ranges.ts';
@@ -106,7 +106,7 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
     const message = `\`endpoint\`: expected https://HOST:${KUBERNETES_API_PORT}, found ${JSON.stringify(written.url)}`;
     const host = /^(?:\w+:\/\/)?([\w.-]+)/.exec(written.url)?.[1];
     const hint = host === undefined ? {} : { hint: `Write https://${host}:${KUBERNETES_API_PORT}` };
-    findings.push({ severity: 'error', rule: 'endpoint-form', message, ...hint, ...place });
+    findings.push({ ...byRule('endpoint-form'), message, ...hint, ...place });
   }
   // The text is also the issuer of service-account tokens: API servers that spell it differently refuse each other's tokens.
   const isImplied = match !== null && match[2] === undefined;

@@ -1,10 +1,11 @@
 /** A problem or remark about a person's file: what `check` lists, all at once, each with its place. */
 import type { SourcePosition } from '../base/errors.ts';
+import type { RuleId } from '../reference/rules/rules.ts';
 
 export interface Finding {
   readonly severity: 'error' | 'warning' | 'notice';
   /** Stable, kebab-case: `address-outside-subnet`. */
-  readonly rule: string;
+  readonly rule: RuleId;
   /** What is wrong, on what, and why. */
   readonly message: string;
   /** What to write instead, or to do next. */

@@ -3,15 +3,15 @@
  * keeps the place and the layer that set it.
  */
 import { dirname, join } from 'node:path';
-import { nearest } from '../catalog/nearest.ts';
 import type { SourcePosition } from '../base/errors.ts';
+import { nearest } from '../catalog/nearest.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import { NO_LOAD_BALANCER_LABEL } from '../talos/generate/policies.ts';
 import type { Finding } from './finding.ts';
 import { mergeTrees, pickKeys, settleMap, withoutKeys } from './merge.ts';
-import { replacedLists } from './replaced-lists.ts';
-import type { Entry, MapTree, Tree } from './tree.ts';
 import { parseTree } from './parse-tree.ts';
-import { plainKey, treeAt } from './tree.ts';
+import { replacedLists } from './replaced-lists.ts';
+import { plainKey, treeAt, type Entry, type MapTree, type Tree } from './tree.ts';
 
 export type ReadFile = (path: string) => string | undefined;
 
@@ -120,8 +120,7 @@ class NullLedger {
       const message = `\`${key}\` is empty: that removes what is inherited, and nothing is`;
       return [
         {
-          severity: 'warning',
-          rule: 'null-removes-nothing',
+          ...byRule('null-removes-nothing'),
           message,
           hint: `For an empty map write \`${key}: {}\`, else leave the key out.`,
           where,
@@ -149,8 +148,7 @@ function readFileLayer(reading: Reading, layer: FileLayer): MapTree | undefined 
   const place = layer.where === undefined ? {} : { where: layer.where };
   if (chain.includes(path)) {
     reading.findings.push({
-      severity: 'error',
-      rule: 'extends-circle',
+      ...byRule('extends-circle'),
       message: `base files go in a circle: ${[...chain, path].join(' -> ')}`,
       ...place,
     });
@@ -162,8 +160,7 @@ function readFileLayer(reading: Reading, layer: FileLayer): MapTree | undefined 
       ? `The path under \`extends\` is relative to ${chain.at(-1) ?? 'the file'}.`
       : 'Run `ichor init` to make one, or name it: --file PATH.';
     reading.findings.push({
-      severity: 'error',
-      rule: 'file-not-found',
+      ...byRule('file-not-found'),
       message: `${path} cannot be read: there is no such file`,
       hint,
       ...place,
@@ -204,8 +201,7 @@ function noteSetAndAppended(tree: Tree, findings: Finding[]): void {
     if (plain === key || !tree.entries.has(plain)) continue;
     const message = `\`${plain}\` and \`${key}\` are in the same map: one replaces what is inherited, the other appends to it`;
     findings.push({
-      severity: 'error',
-      rule: 'set-and-appended',
+      ...byRule('set-and-appended'),
       message,
       hint: `Write one list under \`${key}\` to append, or under \`${plain}\` to replace.`,
       where: entry.keyWhere,
@@ -240,8 +236,7 @@ function checkClasses(tree: MapTree, findings: Finding[]): void {
       findings.push(unknownClass(tree, String(parent.value), { where, who: `class \`${name}\`` }));
     } else if (chainFrom(tree, name).isCircle) {
       findings.push({
-        severity: 'error',
-        rule: 'class-circle',
+        ...byRule('class-circle'),
         message: `class \`${name}\` extends itself, by way of ${chainFrom(tree, name).names.join(', ')}`,
         where,
       });
@@ -292,8 +287,7 @@ function unknownClass(
   const hint =
     guess === undefined ? `Classes of this file: ${known.join(', ') || 'none'}.` : `Did you mean \`${guess}\`?`;
   return {
-    severity: 'error',
-    rule: 'unknown-class',
+    ...byRule('unknown-class'),
     message: `${at.who} builds on class \`${name}\`, which does not exist`,
     hint,
     where: at.where,

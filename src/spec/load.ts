@@ -4,18 +4,17 @@
  */
 import type { SourcePosition } from '../base/errors.ts';
 import { invisibleCharacters } from '../base/yaml-mistakes.ts';
+import type { RuleId } from '../reference/rules/rules.ts';
 import { markAccepted } from './accept.ts';
 import { assembleCluster } from './assemble.ts';
 import type { Finding } from './finding.ts';
 import { asMeant, withoutFollowOn } from './follow-on.ts';
 import { codeFrame } from './frame.ts';
-import type { ReadFile } from './layers.ts';
-import { readLayers, resolveNodes } from './layers.ts';
+import { readLayers, resolveNodes, type ReadFile } from './layers.ts';
 import type { Cluster } from './model.ts';
 import { documentSchema, type DocumentInput } from './schema/document.ts';
 import { findingsOf, type PlacedFinding } from './schema/issues.ts';
-import type { MapTree } from './tree.ts';
-import { plainValue } from './tree.ts';
+import { plainValue, type MapTree } from './tree.ts';
 
 export interface LoadOptions {
   readonly path: string;
@@ -192,7 +191,7 @@ function framed(
 }
 
 /** The value at the place of such a finding must not be printed, also not by other findings near it. */
-function isSecretRule(rule: string): boolean {
+function isSecretRule(rule: RuleId): boolean {
   return ['secret-as-text', 'secret-in-patch', 'secret-in-values'].includes(rule);
 }
 

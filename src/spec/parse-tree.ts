@@ -2,13 +2,22 @@
 import { LineCounter, isAlias, isCollection, isMap, isNode, isPair, isScalar, isSeq, stringify, visit } from 'yaml';
 import type { Document, Node, Pair, YAMLMap, YAMLSeq } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
-import type { Finding } from './finding.ts';
-import type { Layer, Origin, WrittenPatch } from './model.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
 import { OCTAL, plainYaml, readYamlDocument } from '../base/yaml-text.ts';
+import { byRule } from '../reference/rules/rules.ts';
+import type { Finding } from './finding.ts';
+import type { Layer, Origin, WrittenPatch } from './model.ts';
 import { otherFile } from './other-file.ts';
-import { isPatchList, layerOf } from './tree.ts';
-import type { Entry, MapTree, Path, ScalarTree, ScalarValue, Tree } from './tree.ts';
+import {
+  isPatchList,
+  layerOf,
+  type Entry,
+  type MapTree,
+  type Path,
+  type ScalarTree,
+  type ScalarValue,
+  type Tree,
+} from './tree.ts';
 
 export interface ParsedFile {
   /** Absent when the file is no YAML mapping. */
@@ -49,14 +58,14 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
         ? `${file} is empty`
         : `${file} is not a cluster file: expected keys such as \`name:\` and \`nodes:\``;
     const hint = 'Write a first one with `ichor init`, and edit that.';
-    findings.push({ severity: 'error', rule: 'yaml-syntax', message, hint, where: { file, line: 1, column: 1 } });
+    findings.push({ ...byRule('yaml-syntax'), message, hint, where: { file, line: 1, column: 1 } });
     return { findings };
   }
   const other = otherFile(new Set(root.items.map(({ key }) => (isScalar(key) ? String(key.value) : ''))));
   if (other !== undefined) {
     const message = `${file} is ${other.what}, not a cluster file`;
     const where = { file, line: 1, column: 1 };
-    return { findings: [{ severity: 'error', rule: 'other-file', message, hint: other.hint, where }] };
+    return { findings: [{ ...byRule('other-file'), message, hint: other.hint, where }] };
   }
   return { tree: mapTree(reading, root, []), findings };
 }
@@ -69,7 +78,7 @@ function looseAliases(reading: Reading): readonly Finding[] {
       if (alias.resolve(reading.document) !== undefined) return;
       const where = positionOf(reading, alias.range?.[0] ?? 0);
       const message = `*${alias.source} has no anchor: there is no &${alias.source} before it`;
-      findings.push({ severity: 'error', rule: 'yaml-syntax', message, where });
+      findings.push({ ...byRule('yaml-syntax'), message, where });
     },
   });
   return findings;

@@ -1,5 +1,6 @@
 /** A list of a class or node replaces the list of the layers below. Where that drops part of a machine's image, a finding says so. */
 import { plural } from '../base/plural.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
 import { keyWhereAt, treeAt, type MapTree, type Tree } from './tree.ts';
 
@@ -25,8 +26,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
       if (lost.length === 0 || own.length === 0 || where === undefined) continue;
       const key = path.at(-1) ?? '';
       findings.push({
-        severity: 'warning',
-        rule: 'list-replaced',
+        ...byRule('list-replaced'),
         message: `\`${key}\` takes the place of what is inherited: ${lost.join(', ')} ${plural(lost.length, 'is', 'are')} lost`,
         hint: `Write \`${key}+\` to add to the list, or repeat what is to stay.`,
         where,

@@ -31,12 +31,12 @@ export function unfilledFinding(
   const problem =
     kind === 'empty'
       ? {
-          rule: 'empty-value',
+          rule: 'empty-value' as const,
           message: `\`${text}\` has no value: it was not filled in`,
           hint: `Fill it in, or leave the variable out. ${meant}`,
         }
       : {
-          rule: 'unresolved-placeholder',
+          rule: 'unresolved-placeholder' as const,
           message: `\`${text}\` would be sent unchanged: a machine config is no template`,
           hint: text.startsWith('${ichor.')
             ? NODE_VALUES

@@ -3,6 +3,7 @@ import { merge } from '../base/merge.ts';
 import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
 import { KUBERNETES_YAML, plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
+import { byRule } from '../reference/rules/rules.ts';
 import { originAt, type AssembleInput } from './assembly.ts';
 import type { Finding } from './finding.ts';
 import { valueAt } from './patch-facts.ts';
@@ -52,26 +53,24 @@ function documentsOf(
   if (text === undefined) {
     const message = `values file ${path} cannot be read: there is no such file`;
     const hint = 'The path is relative to the file that names it.';
-    return none({ severity: 'error', rule: 'file-not-found', message, hint });
+    return none({ ...byRule('file-not-found'), message, hint });
   }
   const documents = readYamlDocuments(text, KUBERNETES_YAML);
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined) {
     const { line, column, message, hint } = describeYamlError(text, error);
-    return none({ severity: 'error', rule: 'yaml-syntax', message, hint, where: { file: path, line, column } });
+    return none({ ...byRule('yaml-syntax'), message, hint, where: { file: path, line, column } });
   }
   let maps: readonly unknown[];
   try {
     maps = documents.map((document) => plainYaml(document)).filter((value) => value !== null);
   } catch {
     return none({
-      severity: 'error',
-      rule: 'yaml-syntax',
+      ...byRule('yaml-syntax'),
       message: `values file ${path} has an alias without an anchor`,
     });
   }
-  if (maps.length === 0)
-    return none({ severity: 'warning', rule: 'empty-file', message: `values file ${path} is empty` });
+  if (maps.length === 0) return none({ ...byRule('empty-file'), message: `values file ${path} is empty` });
   if (maps.every(isRecord)) return maps;
-  return none({ severity: 'error', rule: 'invalid-value', message: `values file ${path} is not a map of values` });
+  return none({ ...byRule('invalid-value'), message: `values file ${path} is not a map of values` });
 }

@@ -83,16 +83,18 @@ describe('the rules of findings', () => {
     expect([...RULES.keys()].filter((name) => !isUsed(name))).toEqual([]);
   });
 
-  it('have the severities that the source gives them', () => {
+  it('get a severity in the source only where the table leaves a choice', () => {
     const pairs = [...source.matchAll(/severity: ([^,;{}]*),\s+rule: '([a-z0-9-]+)'/g)].flatMap(
       ([, how = '', name = '']) =>
         (how.match(/(?<=')(error|warning|notice)(?=')/g) ?? []).map((severity) => ({ name, severity })),
     );
     const wrong = pairs.filter(
-      ({ name, severity }) => !new RegExp(`any|${severity}`).test(RULES.get(name)?.severity ?? 'any'),
+      ({ name, severity }) =>
+        RULES.get(name)?.severity === severity ||
+        !new RegExp(`any|${severity}`).test(RULES.get(name)?.severity ?? 'any'),
     );
 
-    expect(pairs.length).toBeGreaterThan(200);
+    expect(pairs.length).toBeGreaterThan(50);
     expect(wrong).toEqual([]);
   });
 });

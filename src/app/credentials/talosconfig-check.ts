@@ -1,14 +1,15 @@
 /** Whether a person's talosconfig leads to this cluster: one context named by the spec, its control planes, its authority. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { NOTICE_MS } from '../../health/expiry.ts';
 import { inspectCertificate } from '../../pki/inspect.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';
 import { isSameAuthority, parseTalosconfig, talosconfigPath, type Talosconfig } from '../../secrets/talosconfig.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
-import { NOTICE_MS } from '../../health/expiry.ts';
 
 export interface TalosconfigCheck {
   /** As the person would write its path. */
@@ -39,8 +40,7 @@ export async function lookAtTalosconfig(
     const { hint, where } = reason instanceof IchorError ? reason : {};
     return [
       {
-        severity: 'warning',
-        rule: 'talosconfig-unreadable',
+        ...byRule('talosconfig-unreadable'),
         message: messageOf(reason),
         ...(hint === undefined ? {} : { hint }),
         ...(where === undefined ? {} : { where }),
@@ -58,8 +58,7 @@ export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
     const what = config === undefined ? `there is no ${path}` : `${path} has no context ${cluster.name}`;
     return [
       {
-        severity: 'notice',
-        rule: 'talosconfig-missing',
+        ...byRule('talosconfig-missing'),
         message: `${what}: talosctl does not know this cluster here`,
         hint: 'Once the cluster has secrets, `ichor talosconfig` writes it.',
       },
@@ -76,8 +75,7 @@ function authorityFindings({ authority, cluster, path }: TalosconfigCheck, ca: s
   if (authority === undefined || isSameAuthority(decodePem(ca), authority)) return [];
   return [
     {
-      severity: 'error',
-      rule: 'talosconfig-other-cluster',
+      ...byRule('talosconfig-other-cluster'),
       message: `context ${cluster.name} of ${path} belongs to another cluster: its CA is not the one in ${cluster.secrets}`,
       hint: 'Check that `secrets` names the current bundle. Then run `ichor talosconfig --replace`, which keeps a credential that still works.',
     },
@@ -102,8 +100,7 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
   if (parts.length === 0) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'talosconfig-endpoints',
+      ...byRule('talosconfig-endpoints'),
       message: `endpoints of context ${cluster.name} in ${path}: ${parts.join('; ')}`,
       hint: RENEW,
     },
@@ -117,8 +114,7 @@ function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string)
   const when = notAfter.toISOString().slice(0, 10);
   return [
     {
-      severity: 'warning',
-      rule: 'talosconfig-expires',
+      ...byRule('talosconfig-expires'),
       message: `the certificate of context ${cluster.name} in ${path} ${left < 0 ? 'ended' : 'ends'} on ${when}`,
       hint: RENEW,
     },

@@ -8,6 +8,7 @@ import { recipesOf } from '../../addons/recipes.ts';
 import { IchorError } from '../../base/errors.ts';
 import { isRecord } from '../../base/record.ts';
 import { visibleText } from '../../base/visible-text.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { gitOpsOf, type RepositoryWants } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -49,8 +50,7 @@ export function pathFinding({ paths }: Confinement, path: string): Finding | und
 
 function outside(path: string): Finding {
   return {
-    severity: 'error',
-    rule: 'path-not-allowed',
+    ...byRule('path-not-allowed'),
     message: `a file from Git names ${visibleText(path)}, which is outside the repository`,
     hint: 'Put it into the repository. Or write its absolute path, and start `ichor watch` with --allow-path FOLDER.',
   };
@@ -91,8 +91,7 @@ function backupFinding(limits: Confinement, to: string | undefined): Finding | u
   if (to === undefined || to.startsWith('s3://')) return undefined;
   if (isAbsolute(to)) return pathFinding(limits, to);
   return {
-    severity: 'error',
-    rule: 'path-not-allowed',
+    ...byRule('path-not-allowed'),
     message: `\`backup.to\` is ${visibleText(to)}: backups in a checkout would be deleted with the next commit`,
     hint: 'Name s3://BUCKET/PREFIX. Or write an absolute path, and start `ichor watch` with --allow-path FOLDER.',
   };
@@ -125,17 +124,13 @@ function referenceFindings(limits: Confinement, value: unknown, file: string): r
   if ((kind === 'file' || kind === 'sops') && typeof path === 'string') return [pathFinding(limits, path), ...inner];
   if (kind !== 'env' || typeof name !== 'string' || !OWN_VARIABLES.test(name)) return inner;
   const message = `a file from Git names the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
-  return [
-    { severity: 'error', rule: 'variable-not-allowed', message, hint: 'Use a variable of another name.' },
-    ...inner,
-  ];
+  return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a variable of another name.' }, ...inner];
 }
 
 function execFinding({ allowsExec }: Confinement, what: string): Finding | undefined {
   if (allowsExec) return undefined;
   return {
-    severity: 'error',
-    rule: 'exec-not-allowed',
+    ...byRule('exec-not-allowed'),
     message: `a file from Git would run ${visibleText(what)}`,
     hint: 'Take it out, or start `ichor watch` with --allow-exec. Then everybody who can push runs commands on that computer.',
   };

@@ -1,6 +1,7 @@
 /** The cluster file that commands take when none is named. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 
 const NAMES = ['cluster.yaml', 'cluster.yml'] as const;
@@ -15,5 +16,5 @@ export function shadowedFileFindings(folder: string, file: string): readonly Fin
   const [first, second] = NAMES;
   if (file !== first || !existsSync(resolve(folder, second))) return [];
   const message = `${second} is not read, since there is also a ${first}`;
-  return [{ severity: 'warning', rule: 'second-cluster-file', message, hint: 'Remove or rename one of the two.' }];
+  return [{ ...byRule('second-cluster-file'), message, hint: 'Remove or rename one of the two.' }];
 }

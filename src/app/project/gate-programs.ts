@@ -1,6 +1,7 @@
 /** Finds gate programs that a run could not start. Otherwise the first sign is an upgrade that waits for a gate until its deadline. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -19,7 +20,7 @@ export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, clu
       const problem = words?.[0] === undefined ? undefined : problemOf(words[0], folder, searched);
       if (problem === undefined) return [];
       const message = `gate \`${gate.name}\` cannot run its \`${key}\`: ${problem.why}`;
-      const finding = { severity: 'warning', rule: 'gate-program-missing', message, hint: problem.hint } as const;
+      const finding = { ...byRule('gate-program-missing'), message, hint: problem.hint } as const;
       return [findingAt(cluster, finding, ['gates', gate.name, key])];
     });
   });

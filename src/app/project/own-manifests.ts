@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { isSopsText } from '../../secrets/sops/file.ts';
 import { markAccepted } from '../../spec/accept.ts';
 import { localManifests } from '../../spec/addon-files.ts';
@@ -28,13 +29,12 @@ function problemOf(text: string, place: string): Problem | undefined {
   try {
     if (readManifests(text, place).length > 0) return undefined;
     const hint = 'Render or download it again, or take it out of the list.';
-    return { severity: 'warning', rule: 'manifest-empty', message: `the manifest ${place} has no objects`, hint };
+    return { ...byRule('manifest-empty'), message: `the manifest ${place} has no objects`, hint };
   } catch (reason) {
     const hint = 'A manifest is plain Kubernetes YAML. Render a template or a kustomization first.';
     const message = messageOf(reason);
     return {
-      severity: 'error',
-      rule: 'manifest-invalid',
+      ...byRule('manifest-invalid'),
       message: `the manifest ${message.startsWith(place) ? message : `${place}: ${message}`}`,
       hint,
     };

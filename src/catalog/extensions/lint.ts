@@ -2,13 +2,13 @@
  * Checks the extensions of one node together: pairs, conflicts, wrong platforms, services without their configuration. Pure; the rules come
  * from the extensions' sources and from operators' reports.
  */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { CatalogFinding } from '../finding.ts';
 import { VM_PLATFORMS } from '../platforms.ts';
 import { compareVersions, isAtLeastMinor, tagOf } from '../version.ts';
 import { isBeyondCatalogue } from '../versions.ts';
+import { extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
-import type { Extension } from './extension.ts';
-import { extensionSource } from './extension.ts';
 
 export interface ExtensionUse {
   /** As written, with or without `siderolabs/`. */
@@ -61,7 +61,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
   for (const written of use.extensions) {
     const lookup = findExtension(written, use.talos);
     const text = describeLookup(lookup, use.talos);
-    if (text !== undefined)
+    if (text !== undefined && lookup.kind !== 'exact')
       findings.push({
         severity: severityOf(lookup.kind, use),
         rule: `extension-${lookup.kind}`,
@@ -71,12 +71,11 @@ function resolve(use: ExtensionUse): ResolvedUse {
     if (lookup.kind === 'unknown') continue;
     const { extension } = lookup;
     if (found.has(extension.name))
-      findings.push({ severity: 'warning', rule: 'extension-twice', message: `${extension.name} is listed twice` });
+      findings.push({ ...byRule('extension-twice'), message: `${extension.name} is listed twice` });
     found.set(extension.name, extension);
     if (use.arch !== undefined && extension.arch !== 'both' && extension.arch !== use.arch) {
       findings.push({
-        severity: 'error',
-        rule: 'extension-architecture',
+        ...byRule('extension-architecture'),
         message: `${extension.name} exists for ${extension.arch} only, and the machine is ${use.arch}`,
         source: extensionSource(extension),
       });
@@ -113,8 +112,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   );
   if (branches.size > 1) {
     findings.push({
-      severity: 'error',
-      rule: 'nvidia-branch',
+      ...byRule('nvidia-branch'),
       message: `NVIDIA extensions of two branches on one node: ${parts.map(([name]) => name).join(', ')}`,
       hint: 'Take all of -lts or all of -production.',
       source,
@@ -122,8 +120,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   }
   if (drivers.length > 1 && branches.size === 1) {
     findings.push({
-      severity: 'error',
-      rule: 'nvidia-two-drivers',
+      ...byRule('nvidia-two-drivers'),
       message: `two NVIDIA kernel modules on one node: ${drivers.map(([name]) => name).join(', ')}`,
       hint: 'Open modules for Turing and later, nonfree for older cards.',
       source,
@@ -184,12 +181,10 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
     });
   }
   for (const { name, message, hint } of OPEN_DOORS)
-    if (names.has(name))
-      findings.push({ severity: 'notice', rule: 'extension-opens', message: `${name}: ${message}`, hint });
+    if (names.has(name)) findings.push({ ...byRule('extension-opens'), message: `${name}: ${message}`, hint });
   if (names.has('mdadm') && isAtLeastMinor(talos, '1.14')) {
     findings.push({
-      severity: 'notice',
-      rule: 'extension-no-op',
+      ...byRule('extension-no-op'),
       message: 'mdadm is empty from Talos 1.14 on: the tool is in the core OS',
       hint: 'Remove it.',
     });
@@ -252,8 +247,7 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
   const isBareMetal = use.isVirtual === undefined ? use.platform === 'metal' : !use.isVirtual;
   const elsewhere = (name: string, where: string, ifVirtual = ''): void => {
     findings.push({
-      severity: 'warning',
-      rule: 'extension-wrong-platform',
+      ...byRule('extension-wrong-platform'),
       // Only the machine itself knows whether it is bare metal: a metal image in a VM is common.
       message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${NEVER_BOOTED}`,
       hint: `${ifVirtual === '' ? 'Take' : `If it is one, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, take`} ${name} out of this node's image.`,
@@ -268,22 +262,19 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
   for (const microcode of ['intel-ucode', 'amd-ucode']) {
     if (names.has(microcode) && VM_PLATFORMS.includes(use.platform) && use.isVirtual !== false) {
       findings.push({
-        severity: 'notice',
-        rule: 'microcode-in-vm',
+        ...byRule('microcode-in-vm'),
         message: `${microcode} in a virtual machine does nothing: the hypervisor owns the microcode`,
       });
     }
   }
   if (names.has('metal-agent'))
     findings.push({
-      severity: 'warning',
-      rule: 'extension-not-for-nodes',
+      ...byRule('extension-not-for-nodes'),
       message: 'metal-agent belongs in agent-mode images of the Omni bare-metal provider, not on a cluster node',
     });
   if (names.has('hello-world-service'))
     findings.push({
-      severity: 'warning',
-      rule: 'extension-not-for-nodes',
+      ...byRule('extension-not-for-nodes'),
       message: 'hello-world-service is a demonstration that listens on port 80',
     });
   return findings;
@@ -296,8 +287,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
     const { config } = extension;
     if (config?.isRequired !== true || configs.includes(config.document)) continue;
     findings.push({
-      severity: 'error',
-      rule: 'extension-not-configured',
+      ...byRule('extension-not-configured'),
       message: `${extension.name} has no ExtensionServiceConfig named ${config.document}: ${NEVER_BOOTED}`,
       hint: `Its document gives ${config.reads}.`,
       source: NEVER_BOOTED_SOURCE,
@@ -309,8 +299,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
     );
     if (!isUsed)
       findings.push({
-        severity: 'warning',
-        rule: 'service-config-without-extension',
+        ...byRule('service-config-without-extension'),
         message: `ExtensionServiceConfig ${config}: no extension of the image has that service, so it does nothing`,
       });
   }
@@ -322,8 +311,7 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
     if (etcFile === undefined || !isAtLeastMinor(talos, etcFile.since) || etcFiles?.includes(etcFile.name) !== false)
       return [];
     return {
-      severity: 'error',
-      rule: 'extension-not-configured',
+      ...byRule('extension-not-configured'),
       message: `${name} has no EtcFileConfig named ${etcFile.name}: ${NEVER_BOOTED}`,
       hint: `From Talos ${etcFile.since} on it reads /etc/${etcFile.name} of the host, and no ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${etcFile.name}, contents: …}\`.`,
       source: NEVER_BOOTED_SOURCE,
@@ -356,8 +344,7 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
     drbd.parameters?.includes('usermode_helper=disabled') !== true
   ) {
     findings.push({
-      severity: 'warning',
-      rule: 'module-parameter',
+      ...byRule('module-parameter'),
       message: 'the module drbd needs the parameter usermode_helper=disabled on Talos',
     });
   }

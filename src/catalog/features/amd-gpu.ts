@@ -1,4 +1,5 @@
 /** AMD's GPUs: the driver in the image, and in the cluster the device plugin alone or ROCm's operator. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { installWants, onNodesOf, type FeatureAddon, type FeatureChart } from './addon.ts';
 import { nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
@@ -133,8 +134,7 @@ function amdLint({ options }: FeatureUse): readonly FeatureRemark[] {
   if (typeof size !== 'number' || (Number.isInteger(size) && size > 0)) return [];
   return [
     {
-      severity: 'error',
-      rule: 'feature-option-value',
+      ...byRule('feature-option-value'),
       message: '`features.amd-gpu.gttGiB`: expected a whole number of GiB',
       option: 'gttGiB',
     },

@@ -1,4 +1,5 @@
 /** Features that live in the cluster and need something of the node: metrics, a mirror of images among the nodes, logs. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { kubeletArguments, talosDocument } from './documents.ts';
 import type { FeatureDefinition } from './feature.ts';
 import { textOption, textsOption } from './options.ts';
@@ -76,15 +77,13 @@ export const LOG_SHIPPING: FeatureDefinition = {
     options['services'] === undefined && options['kernel'] === undefined
       ? [
           {
-            severity: 'error',
-            rule: 'feature-option-missing',
+            ...byRule('feature-option-missing'),
             message: 'feature `log-shipping` needs `services`, `kernel` or both',
           },
         ]
       : [
           {
-            severity: 'notice',
-            rule: 'logs-in-the-clear',
+            ...byRule('logs-in-the-clear'),
             message: 'logs travel neither encrypted nor authenticated: only over a network that you trust',
           },
         ],

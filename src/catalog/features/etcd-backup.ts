@@ -1,4 +1,5 @@
 /** Scheduled snapshots of etcd from inside the cluster, by talos-backup. Bucket, keys and recipient are those of `backup` in the file. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { installWants, type FeatureAddon } from './addon.ts';
@@ -71,9 +72,9 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
   const schedule = textOption(options, 'schedule');
   if (installWants(options) === undefined) {
     const message = '`schedule` is that of the job which `install: true` installs';
-    return schedule === undefined ? [] : [{ severity: 'warning', rule: 'no-effect', message, option: 'schedule' }];
+    return schedule === undefined ? [] : [{ ...byRule('no-effect'), message, option: 'schedule' }];
   }
-  const error = { severity: 'error', rule: 'feature-install', option: 'install' } as const;
+  const error = { ...byRule('feature-install'), option: 'install' } as const;
   return [
     // Without a prefix it would choose one itself, where `ichor backup list` does not look.
     !parseS3Address(backup?.to ?? '')?.prefix && {
@@ -99,7 +100,7 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
   const [install, endpoint] = [installWants(options), backup?.s3.endpoint];
   if (install === undefined || endpoint === undefined) return [];
   const { hostname } = new URL(endpoint);
-  const warning = { severity: 'warning', rule: 'backup-job-store', option: 'install' } as const;
+  const warning = { ...byRule('backup-job-store'), option: 'install' } as const;
   return [
     /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
       ...warning,

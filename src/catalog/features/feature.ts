@@ -2,6 +2,7 @@
  * A feature: an entry that a person writes under `features:`, with all its parts on a node. Extensions, kernel arguments, modules and
  * sysctls of the image; Talos documents; checks after boot; workloads in the cluster; the steps to remove it.
  */
+import type { RuleId } from '../../reference/rules/rules.ts';
 import type { KernelModule } from '../hardware/profile.ts';
 import type { Probe } from '../probes/probe.ts';
 import type { FeatureAddon, FeatureRemoval } from './addon.ts';
@@ -102,7 +103,7 @@ export interface FeatureConfig {
 
 export interface FeatureRemark {
   readonly severity: 'error' | 'warning' | 'notice';
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
   /** Option that it is about. */

@@ -2,6 +2,7 @@
  * Kata with Firecracker, on a snapshotter of block devices. Wrong steps keep a node from coming up, so that the feature goes by what is there:
  * its part of containerd's configuration is held back from a node until everything that it needs is on it.
  */
+import { byRule } from '../../reference/rules/rules.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { installWants, type FeatureAddon } from './addon.ts';
 import type {
@@ -184,8 +185,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
   const { options, node } = use;
   const snapshotter = snapshotterOf(use);
   const error = (message: string, hint: string): FeatureRemark => ({
-    severity: 'error',
-    rule: 'blockfile-scratch',
+    ...byRule('blockfile-scratch'),
     message,
     hint,
     ...(options['snapshotter'] === undefined ? {} : { option: 'snapshotter' }),

@@ -1,4 +1,5 @@
 /** Graphics processors as features: what `hardware:` says as a bare name, with options. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { findHardware } from '../hardware/hardware.ts';
 import type { Probe } from '../probes/probe.ts';
 import { isAtLeastMinor } from '../version.ts';
@@ -52,8 +53,7 @@ export const NVIDIA: FeatureDefinition = {
     options['default'] === true
       ? [
           {
-            severity: 'notice',
-            rule: 'nv-default-rt',
+            ...byRule('nv-default-rt'),
             message:
               'every pod of the node goes through the nvidia runtime: before the extension is taken away, `default` must go and the node restart',
             option: 'default',

@@ -1,4 +1,5 @@
 /** local-path-provisioner: volumes of pods in a folder of the node, on its own volume, and the settings that it needs for that. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { installWants, KEEPS_A_FILE, type FeatureAddon } from './addon.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
 import { textOption } from './options.ts';
@@ -28,8 +29,7 @@ export const LOCAL_PATH: FeatureDefinition = {
       return idleNamespace(use);
     return [
       {
-        severity: 'error',
-        rule: 'local-path-volume',
+        ...byRule('local-path-volume'),
         message: `\`${use.node.name}\` has no volume \`${name}\`: without it the provisioner makes the folder on EPHEMERAL, and its volumes fill that`,
         hint: `Write \`volumes: {${name}: {size: …, disk: …}}\` on the node or its class, or name another one: \`volume: NAME\`.`,
         option: 'volume',
@@ -73,7 +73,7 @@ function idleNamespace(use: FeatureUse): readonly FeatureRemark[] {
   if (namespaceOf(use) === 'local-path-storage') return [];
   const message = '`namespace` does not move what `install` installs: the published manifest names local-path-storage';
   const hint = 'Leave it out, or name manifests of your own under `install`.';
-  return [{ severity: 'warning', rule: 'no-effect', message, hint, option: 'namespace' }];
+  return [{ ...byRule('no-effect'), message, hint, option: 'namespace' }];
 }
 
 function volumeOf({ options }: FeatureUse): string {

@@ -1,4 +1,5 @@
 /** Longhorn: its needs for a node's image, disks and kubelet. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { EARLY_IMAGE_CLEARING } from '../image-space.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { KEEPS_A_FILE, type FeatureAddon } from './addon.ts';
@@ -194,8 +195,7 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
   if (isV2 && volume?.kind !== 'raw') {
     return [
       {
-        severity: 'error',
-        rule: 'longhorn-raw-volume',
+        ...byRule('longhorn-raw-volume'),
         message: `Longhorn’s engine v2 needs a raw volume, and \`${node.name}\` has no \`${name}\` of that kind`,
         hint: `Write \`volumes: {${name}: {kind: raw, size: …, disk: …}}\` on the node or its class.`,
         option: 'engine',
@@ -206,8 +206,7 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
   if (volume === undefined && options['volume'] === undefined && !hasFolder) {
     return [
       {
-        severity: 'error',
-        rule: 'longhorn-needs-volume',
+        ...byRule('longhorn-needs-volume'),
         message: `Longhorn has nowhere to keep its data on \`${node.name}\`: from Talos 1.14 on no folder of the host can be mounted into the kubelet`,
         hint: 'Give the node a volume: `volumes: {longhorn: {size: …, disk: …}}`.',
       },
@@ -216,8 +215,7 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
   if (volume !== undefined || options['volume'] === undefined) return [];
   return [
     {
-      severity: 'error',
-      rule: 'unknown-volume',
+      ...byRule('unknown-volume'),
       message: `feature \`longhorn\` names volume \`${name}\`, which \`${node.name}\` does not have`,
       hint:
         node.volumes.length === 0 ? 'It has none.' : `It has ${node.volumes.map((known) => known.name).join(', ')}.`,

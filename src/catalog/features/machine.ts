@@ -1,8 +1,9 @@
 /** Small parts of a machine: UPS, guest agent, watchdog, LLDP, registry mirrors. */
 import { isRecord } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Probe } from '../probes/probe.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { serviceConfig, talosDocument } from './documents.ts';
-import type { Probe } from '../probes/probe.ts';
 import type { FeatureConfig, FeatureDefinition, FeatureDocument, FeatureUse } from './feature.ts';
 import { mapOption, secretOption, textOption, textsOption } from './options.ts';
 
@@ -132,8 +133,7 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
     Object.entries(mapOption(options, 'mirrors'))
       .filter(([, value]) => mirrorOf(value).endpoints.length === 0)
       .map(([name]) => ({
-        severity: 'warning',
-        rule: 'mirror-without-endpoint',
+        ...byRule('mirror-without-endpoint'),
         message: `the mirror of ${name} has no endpoint: its images come from the registry itself`,
         hint: `Write \`${name}: [https://mirror.example]\`.`,
         option: 'mirrors',

@@ -1,6 +1,7 @@
 /** Reads and judges the options of a feature by its own list of them. */
-import { isRecord } from '../../base/record.ts';
 import { IchorError } from '../../base/errors.ts';
+import { isRecord } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { nearest } from '../nearest.ts';
 import { installWants } from './addon.ts';
 import type { FeatureDefinition, FeatureOption, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
@@ -27,8 +28,7 @@ export function checkOptions(
   for (const [name, option] of Object.entries(definition.options)) {
     if (option.isRequired !== true || options[name] !== undefined) continue;
     remarks.push({
-      severity: 'error',
-      rule: 'feature-option-missing',
+      ...byRule('feature-option-missing'),
       message: `feature \`${definition.name}\` needs \`${name}\`: ${option.brief}`,
       hint:
         option.kind === 'secret'
@@ -46,8 +46,7 @@ function checkInstall(
   if (installWants(options) === undefined || addon !== undefined) return [];
   return [
     {
-      severity: 'error',
-      rule: 'feature-install',
+      ...byRule('feature-install'),
       message: `Ichor does not install the part of \`${name}\` that runs in the cluster`,
       hint:
         inCluster === undefined
@@ -62,8 +61,7 @@ function unknownOption(definition: FeatureDefinition, name: string): FeatureRema
   const known = [...Object.keys(definition.options), 'nodes', ...SHARED_OPTIONS];
   const guess = nearest(name, known);
   return {
-    severity: 'error',
-    rule: 'unknown-feature-option',
+    ...byRule('unknown-feature-option'),
     message: `feature \`${definition.name}\` has no option \`${name}\``,
     hint: guess === undefined ? `Its options: ${known.join(', ')}.` : `Did you mean \`${guess}\`?`,
     option: name,
@@ -88,8 +86,7 @@ function wrongValue(feature: string, name: string, { option, value, isReference 
     };
   }
   const wrong = (expected: string): FeatureRemark => ({
-    severity: 'error',
-    rule: 'feature-option-value',
+    ...byRule('feature-option-value'),
     message: `\`${path}\`: expected ${expected}`,
     option: name,
   });

@@ -1,4 +1,5 @@
 /** Volumes of pods as disks of Proxmox VE, which it moves from VM to VM. What it must know of each VM comes out of the cluster file. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { KEEPS_A_FILE } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
@@ -113,15 +114,13 @@ function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
   const remarks: FeatureRemark[] = [];
   if (node.proxmox?.host === undefined && node.labels?.[ZONE] === undefined && !node.isPatched(ZONE))
     remarks.push({
-      severity: 'error',
-      rule: 'proxmox-csi-host',
+      ...byRule('proxmox-csi-host'),
       message: `the Proxmox host of \`${node.name}\` is not known: without it the driver does not start there`,
       hint: 'Write `proxmox: {node: HOST}` on the node or its class, or leave the node out: `nodes: […]`.',
     });
   if (Boolean(options['install']) && urlOf(use) === undefined)
     remarks.push({
-      severity: 'error',
-      rule: 'proxmox-csi-url',
+      ...byRule('proxmox-csi-url'),
       message: 'the driver must know the address of the Proxmox API',
       hint: 'Write `url: https://HOST:8006`.',
     });

@@ -1,4 +1,5 @@
 /** What a tailnet has in the cluster: Tailscale's operator where it is asked for, and the proof that nodes reach one another through it. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { FeatureAddon } from './addon.ts';
 import type { FeatureRemark, FeatureUse } from './feature.ts';
 import { mapOption, textOption } from './options.ts';
@@ -41,7 +42,7 @@ export function lintOperator({ options }: FeatureUse): readonly FeatureRemark[] 
   if (options['operator'] === undefined) return [];
   const { clientId, clientSecret } = mapOption(options, 'operator');
   const error = (message: string, hint: string): readonly FeatureRemark[] => [
-    { severity: 'error', rule: 'ts-operator', message, hint, option: 'operator' },
+    { ...byRule('ts-operator'), message, hint, option: 'operator' },
   ];
   if (clientId === undefined || clientSecret === undefined)
     return error(

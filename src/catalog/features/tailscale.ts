@@ -1,8 +1,9 @@
 /** Tailscale (or Headscale) on the node, by the extension's containerboot. */
-import type { FeatureConfig, FeatureDefinition, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { lanAddresses, serviceConfig } from './documents.ts';
-import { lintOperator, tailnetAddon } from './tailnet.ts';
+import type { FeatureConfig, FeatureDefinition, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
 import { ENVIRONMENT_OPTION, environmentLines, mapOption, secretOption, textOption, textsOption } from './options.ts';
+import { lintOperator, tailnetAddon } from './tailnet.ts';
 
 /** Days before a key lapses from which on it is said. */
 const REMIND_DAYS = 14;
@@ -113,40 +114,35 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     !['TS_AUTHKEY', 'TS_AUTH_KEY', 'TS_CLIENT_SECRET', 'TS_ID_TOKEN'].some((key) => key in own)
   )
     remarks.push({
-      severity: 'error',
-      rule: 'feature-option-missing',
+      ...byRule('feature-option-missing'),
       message: 'feature `tailscale` needs `authKey`: without a key the node never joins the tailnet',
       hint: 'Write a reference: authKey: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}.',
     });
   const expires = textOption(options, 'expires');
   if (expires !== undefined && Number.isNaN(Date.parse(expires)))
     remarks.push({
-      severity: 'error',
-      rule: 'feature-option-invalid',
+      ...byRule('feature-option-invalid'),
       message: `${JSON.stringify(expires)} is no day on which a key could lapse`,
       hint: 'Write it as 2026-12-31.',
       option: 'expires',
     });
   if (options['authOnce'] === false)
     remarks.push({
-      severity: 'warning',
-      rule: 'ts-auth-once',
+      ...byRule('ts-auth-once'),
       message:
         'with `authOnce: false` the node logs in with the key at every start: once the key has lapsed, the next boot leaves it outside',
       option: 'authOnce',
     });
   if (options['hostname'] !== undefined && cluster.featureNodeCount > 1)
     remarks.push({
-      severity: 'warning',
-      rule: 'ts-hostname-shared',
+      ...byRule('ts-hostname-shared'),
       message: `${cluster.featureNodeCount} nodes would all be called \`${String(options['hostname'])}\` in the tailnet: it names them -1, -2 …`,
       hint: 'Leave `hostname` out: each node then goes by its own name.',
       option: 'hostname',
     });
   if (cluster.subnet === undefined && !node.isPatched('validSubnets'))
     remarks.push({
-      severity: 'warning',
-      rule: 'ts-node-ip',
+      ...byRule('ts-node-ip'),
       message:
         'without `network.subnet` the tailnet’s address may become the node’s own: pods then talk over the tailnet, or not at all',
       hint: 'Write `network: {subnet: …}`: kubelet and etcd are then bound to it.',
@@ -171,8 +167,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
   if (options['acceptRoutes'] === true && advertisesOwn && cluster.featureNodeCount > 1) {
     return [
       {
-        severity: 'error',
-        rule: 'ts-accept-own',
+        ...byRule('ts-accept-own'),
         message:
           'nodes that accept routes and advertise the cluster’s own would send the cluster’s traffic through the tailnet',
         hint: 'Take `acceptRoutes` out, or advertise other networks.',
@@ -184,8 +179,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
   if (missing.length === 0) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'ts-routes-part',
+      ...byRule('ts-routes-part'),
       message: `the routes have a part of the cluster’s networks, and not ${missing.join(' and ')}`,
       hint: 'Write `routes: cluster`: pods and services, as the spec has them.',
       option: 'routes',

@@ -1,4 +1,5 @@
 /** Tunnels and overlay networks other than Tailscale, each an extension with one configuration document. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Probe } from '../probes/probe.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { lanAddresses, serviceConfig } from './documents.ts';
@@ -57,8 +58,7 @@ export const NEWT: FeatureDefinition = {
     cluster.nodesSharing('id') > 1
       ? [
           {
-            severity: 'warning',
-            rule: 'newt-shared',
+            ...byRule('newt-shared'),
             message: `${cluster.nodesSharing('id')} nodes would use one site of Pangolin: only one of them is connected at a time`,
             hint: 'Name one node: nodes: [NAME].',
             option: 'id',
@@ -99,8 +99,7 @@ export const ZEROTIER: FeatureDefinition = {
     options['identity'] !== undefined && cluster.nodesSharing('identity') > 1
       ? [
           {
-            severity: 'error',
-            rule: 'zerotier-shared-identity',
+            ...byRule('zerotier-shared-identity'),
             message: `${cluster.nodesSharing('identity')} nodes would have one identity: ZeroTier takes them for one device that jumps about`,
             hint: 'Leave `identity` out: each node makes its own.',
             option: 'identity',
@@ -144,8 +143,7 @@ export const NETBIRD: FeatureDefinition = {
       ? []
       : [
           {
-            severity: 'warning',
-            rule: 'netbird-identity-lost',
+            ...byRule('netbird-identity-lost'),
             message: `on Talos ${node.talos} NetBird keeps its identity under /var/run: it joins as a new peer at every boot`,
             hint: 'Use a reusable setup key, or Talos 1.13.',
           },
@@ -185,8 +183,7 @@ export const NEBULA: FeatureDefinition = {
     cluster.nodesSharing('cert') > 1
       ? [
           {
-            severity: 'error',
-            rule: 'nebula-shared-identity',
+            ...byRule('nebula-shared-identity'),
             message: `${cluster.nodesSharing('cert')} nodes would have one certificate, and so one address in the network`,
             hint: 'Give each node its own `cert` and `key`, under its `features`.',
             option: 'cert',

@@ -1,4 +1,5 @@
 /** Requirements and proofs that all runtimes share which put pods into virtual machines. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Probe } from '../probes/probe.ts';
 import type { FeatureProof } from './addon.ts';
 import type { FeatureRemark, FeatureUse } from './feature.ts';
@@ -22,8 +23,7 @@ export function needsKvm({ node }: FeatureUse): readonly FeatureRemark[] {
   if (!node.isVirtual) return [];
   return [
     {
-      severity: 'notice',
-      rule: 'kata-nested',
+      ...byRule('kata-nested'),
       message: `\`${node.name}\` is a virtual machine: Kata needs /dev/kvm in it, so nested virtualisation and CPU type host`,
     },
   ];

@@ -1,4 +1,5 @@
 /** The kernel command line: the purpose of each argument, the arguments that Talos sets itself, and changes that break it. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { CatalogFinding } from '../finding.ts';
 import { nearest, oneSlipAway } from '../nearest.ts';
 import { isAtLeastMinor } from '../version.ts';
@@ -101,8 +102,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
   if (breaksKspp(argument)) {
     return [
       {
-        severity: 'error',
-        rule: 'kernel-arg-enforced',
+        ...byRule('kernel-arg-enforced'),
         message: `${argument}: Talos does not boot without ${key === 'pti' ? 'pti=on' : key}`,
         hint: 'Leave it out.',
         ...(known === undefined ? {} : { source: known.source }),
@@ -117,8 +117,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
     const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is not known here`;
     return [
       {
-        severity: 'warning',
-        rule: 'kernel-arg-unknown',
+        ...byRule('kernel-arg-unknown'),
         message: `${what}${guess === undefined ? '' : `; did you mean ${guess}?`}`,
       },
     ];
@@ -126,8 +125,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
   if (known.until !== undefined && isAtLeastMinor(talos, known.until) && !isSameMinor(talos, known.until)) {
     return [
       {
-        severity: 'warning',
-        rule: 'kernel-arg-gone',
+        ...byRule('kernel-arg-gone'),
         message: `${key} has no effect from after Talos ${known.until}: ${known.note ?? known.meaning}`,
         source: known.source,
       },
@@ -136,8 +134,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
   if (key === 'talos.experimental.wipe' && !isRemoval(argument)) {
     return [
       {
-        severity: 'error',
-        rule: 'kernel-arg-wipes',
+        ...byRule('kernel-arg-wipes'),
         message: `${argument} in an image wipes the disk at every boot`,
         hint: 'Give it for one boot only, at the boot menu or in a PXE script.',
         source: known.source,
@@ -166,8 +163,7 @@ function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
   if (pages !== undefined && numberOf(args, 'hugepages') !== undefined)
     return [
       {
-        severity: 'notice',
-        rule: 'gtt-hugepages',
+        ...byRule('gtt-hugepages'),
         message: 'hugepages are taken from the memory that ttm.pages_limit leaves to the GPU',
         source: BY_KEY.get('ttm.pages_limit')?.source ?? '',
       },
@@ -175,8 +171,7 @@ function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
   if (mib === undefined || pages === undefined || mib * 256 === pages) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'gtt-sizes-differ',
+      ...byRule('gtt-sizes-differ'),
       message: `amdgpu.gttsize=${mib} is ${mib / 1024} GiB and ttm.pages_limit=${pages} is ${pages / 262_144} GiB: they must be the same size`,
       hint: `ttm.pages_limit=${mib * 256} goes with amdgpu.gttsize=${mib}.`,
       source: BY_KEY.get('ttm.pages_limit')?.source ?? '',

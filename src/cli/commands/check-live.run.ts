@@ -1,22 +1,22 @@
 /** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
+import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
+import { lookAtTalosconfig } from '../../app/credentials/talosconfig-check.ts';
+import { withDnsNames } from '../../app/nodes/access.ts';
+import { openLifecycle } from '../../app/runs/session.ts';
 import { wallClock } from '../../base/system.ts';
-import { valueOf, type Observation, type NodeObservation } from '../../observe/facts/observation.ts';
-import type { PortLook } from '../../observe/facts/observation.ts';
-import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
+import { isOutdated } from '../../observe/facts/bundle-state.ts';
+import { valueOf, type NodeObservation, type Observation, type PortLook } from '../../observe/facts/observation.ts';
+import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
-import { openLifecycle } from '../../app/runs/session.ts';
-import { lookAtTalosconfig } from '../../app/credentials/talosconfig-check.ts';
 import type { WorldFlags } from '../flags.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
-import { isOutdated } from '../../observe/facts/bundle-state.ts';
-import { withDnsNames } from '../../app/nodes/access.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];
@@ -127,8 +127,7 @@ async function kubernetesFindings(
     if (look.state === 'open' || look.state === 'refused') return [];
     return [
       {
-        severity: 'warning',
-        rule: 'kubernetes-port-closed',
+        ...byRule('kubernetes-port-closed'),
         message: `${node}: Talos answers, and ${describePort(look)}`,
         hint: portHint(look.state).replace('50000', String(KUBERNETES_PORT)),
         node,

@@ -7,7 +7,7 @@ test.each([
   ['warning', 'warning: `a` is slow (also on b) [x]\n'],
   ['error', 'error: `a` is slow [x]\n\nerror: `b` is slow [x]\n'],
 ] as const)('the same %s for two nodes is folded unless it is an error', (severity, text) => {
-  const findings = ['a', 'b'].map((node) => ({ severity, rule: 'x', node, message: `\`${node}\` is slow` }));
+  const findings = ['a', 'b'].map((node) => ({ severity, rule: 'x' as never, node, message: `\`${node}\` is slow` }));
 
   expect(renderFindings(findings, createColors(false))).toBe(text);
 });

@@ -28,7 +28,7 @@ const plan: Plan = {
     { ...step, id: 'b', waitsFor: [step.id], reason: { fact: 'a disk called `x` | @everyone\n# no title' } },
   ],
   differences: [],
-  findings: [{ severity: 'warning', rule: 'r', message: 'look' }],
+  findings: [{ severity: 'warning', rule: 'r' as never, message: 'look' }],
   estimateMs: 120_000,
 };
 

@@ -7,6 +7,7 @@ import type { Plan } from '../../lifecycle/core/plan/plan.ts';
 import { withoutNodeName } from '../../lifecycle/core/step/outcome.ts';
 import type { Step, StepArguments } from '../../lifecycle/core/step/step.ts';
 import { bindStep } from '../../lifecycle/subjects.ts';
+import type { RuleId } from '../../reference/rules/rules.ts';
 import { renderPlan } from './plan.ts';
 
 function render(plan: Plan, isVerbose = false): string {
@@ -55,7 +56,7 @@ test('an empty plan is praise only when no node was left out or unread', () => {
     differences: [],
     estimateMs: 0,
   } as const;
-  const about = (severity: 'error' | 'warning', rule: string) => [{ severity, rule, message: '…', node: 'cp-1' }];
+  const about = (severity: 'error' | 'warning', rule: RuleId) => [{ severity, rule, message: '…', node: 'cp-1' }];
   const text = (findings: Plan['findings']) => render({ ...empty, findings });
 
   expect(text([])).toBe('Nothing to do: every node matches the file.');

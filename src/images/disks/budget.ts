@@ -12,6 +12,7 @@ import {
   XFS_MIN_BYTES,
   type BootLayout,
 } from '../../catalog/disks.ts';
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import { relativeBytes } from '../../spec/size.ts';
 
 export interface BudgetRequest {
@@ -59,7 +60,7 @@ export interface DiskBudget {
 
 export interface BudgetFinding {
   readonly severity: 'error' | 'warning' | 'notice';
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
 }
@@ -157,8 +158,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     wants.some(({ kind, wanted }) => kind === 'ephemeral' && wanted === undefined) && request.volumes.length > 0;
   if (openEphemeral) {
     findings.push({
-      severity: 'error',
-      rule: 'ephemeral-takes-all',
+      ...byRule('ephemeral-takes-all'),
       message: 'EPHEMERAL has no maxSize and takes the whole disk before any volume is made',
       hint: 'Give it a cap: a VolumeConfig named EPHEMERAL with maxSize.',
     });
@@ -178,8 +178,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     if (maxSizeBytes !== undefined && smallest > maxSizeBytes) continue;
     if (smallest >= XFS_MIN_BYTES) continue;
     findings.push({
-      severity: 'notice',
-      rule: 'volume-below-xfs',
+      ...byRule('volume-below-xfs'),
       message: `${name} may become as small as ${bothUnits(smallest)}; below ${bothUnits(XFS_MIN_BYTES)} XFS is made in a way that its makers do not support`,
       hint: 'Give it a minSize.',
     });
@@ -193,8 +192,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
   );
   for (const { name } of inverted)
     findings.push({
-      severity: 'error',
-      rule: 'volume-sizes-inverted',
+      ...byRule('volume-sizes-inverted'),
       message: `${name} has a minSize above its maxSize`,
     });
   return findings;

@@ -3,6 +3,7 @@ import { bothUnits } from '../../base/byte-size.ts';
 import { GIB, INSTALL_DISK_DOCUMENTED_BYTES, INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { describeDisk, type DiskFacts } from './disk.ts';
 
 export interface InstallDiskUse {
@@ -27,8 +28,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
   if (size < INSTALL_DISK_MIN_BYTES) {
     return [
       {
-        severity: 'error',
-        rule: 'install-disk-too-small',
+        ...byRule('install-disk-too-small'),
         message: `${describeDisk(use.disk)} is too small: Talos installs on ${bothUnits(INSTALL_DISK_MIN_BYTES)} at least`,
       },
     ];
@@ -36,8 +36,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
   if (size < INSTALL_DISK_DOCUMENTED_BYTES) {
     return [
       {
-        severity: 'warning',
-        rule: 'install-disk-small',
+        ...byRule('install-disk-small'),
         message: `${describeDisk(use.disk)} is below the ${bothUnits(INSTALL_DISK_DOCUMENTED_BYTES)} that the documentation asks for`,
       },
     ];
@@ -52,8 +51,7 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
   const isCapped = BigInt(disk.sizeBytes) >= wanted;
   return [
     {
-      severity: 'warning',
-      rule: 'install-disk-tight',
+      ...byRule('install-disk-tight'),
       message:
         `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${bothUnits(ephemeralBytes)}, the kubelet evicts from ` +
         `${bothUnits(evictionBytes)} on, and an image is there twice while it is pulled: one above ${bothUnits(largestImageBytes)} is evicted before it runs`,
@@ -69,8 +67,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return [
     {
-      severity: 'warning',
-      rule: 'install-disk-tight',
+      ...byRule('install-disk-tight'),
       message: `${describeDisk(disk)} is tight for a node with storage: unused images are cleared only where DiskPressure begins as well, and under DiskPressure Longhorn uses none of the node’s disks`,
       hint: `Take ${bothUnits(COMFORTABLE.storage)} or more, or let the kubelet clear them in time: ${thresholds.join(', ')}.`,
     },

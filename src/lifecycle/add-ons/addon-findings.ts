@@ -3,6 +3,7 @@ import { immutableText } from '../../addons/obstacles.ts';
 import type { Recipe } from '../../addons/recipe.ts';
 import { skippedMinor, type VersionChange } from '../../addons/upgrade-path.ts';
 import type { AddonPreview, ForeignAddon } from '../../kubernetes/addons/observe.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 
@@ -13,8 +14,7 @@ export function stateFindings(wanted: WantedAddon, { installed, foreign }: Addon
   return [
     ...(foreign === undefined || adopts ? [] : [ownerFinding(title, foreign)]),
     ...(overwrites ? [] : edits).map((message): Finding => ({
-      severity: 'warning',
-      rule: 'addon-edited',
+      ...byRule('addon-edited'),
       message,
       hint: `To keep that, put it into the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
     })),
@@ -31,8 +31,7 @@ export function stateFindings(wanted: WantedAddon, { installed, foreign }: Addon
       hint: 'Delete the pods one by one.',
     })),
     ...notCompared.map((message): Finding => ({
-      severity: 'notice',
-      rule: 'addon-not-compared',
+      ...byRule('addon-not-compared'),
       message,
       hint: 'The cluster keeps its value. To send a new one, make it available, or delete the Secret and run `ichor apply`.',
     })),
@@ -60,22 +59,19 @@ export function updateFindings(
   if (change !== undefined && next !== undefined)
     return [
       {
-        severity: 'error',
-        rule: 'addon-skips-minor',
+        ...byRule('addon-skips-minor'),
         message: `${title} ${change.from} → ${change.to} skips a minor version, and ${title} supports only one at a time`,
         hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then go on to the next minor.`,
       },
     ];
   if (preview?.failure === undefined)
     return (preview?.immutable ?? []).map((one) => ({
-      severity: 'error',
-      rule: 'addon-immutable',
+      ...byRule('addon-immutable'),
       ...immutableText(one),
     }));
   return [
     {
-      severity: 'notice',
-      rule: 'addon-not-compared',
+      ...byRule('addon-not-compared'),
       message: `the change of ${title} was not checked for immutable fields: ${preview.failure}`,
       hint: '`ichor apply` checks them before it changes the add-on.',
     },

@@ -1,10 +1,11 @@
 /** The findings of a plan about a CNI that the GitOps repository has too. */
 import type { Recipe } from '../../addons/recipe.ts';
-import { gitOpsOf } from '../../spec/gitops.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { Cluster } from '../../spec/model.ts';
-import type { Observation } from '../../observe/facts/observation.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { gitOpsOf } from '../../spec/gitops.ts';
+import type { Cluster } from '../../spec/model.ts';
 
 /** Once it runs, Git's tool changes it, and not the cluster file. */
 export function isGitsOwn(cluster: Cluster, installed: string | undefined): boolean {
@@ -28,8 +29,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
   if (cniInGit.kind === 'unread')
     return [
       {
-        severity: 'warning',
-        rule: 'cni-not-from-git',
+        ...byRule('cni-not-from-git'),
         message: `${title} is installed as the cluster file says, and not as Git has it: ${cniInGit.why}`,
         hint: 'If Git has another version or other values, its first sync restarts the network of every node. Name a copy of the repository on this computer with `checkout:`, or write the same version and values into `network.cni`.',
         ...where,
@@ -41,8 +41,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
       ? []
       : [
           {
-            severity: 'warning' as const,
-            rule: 'cni-differs-from-git',
+            ...byRule('cni-differs-from-git'),
             message: `\`network.cni\` differs from ${place} in Git, which is what is installed: ${differences.join('; ')}`,
             hint: 'Leave version and values out of `network.cni`, or change them in Git.',
             ...where,
@@ -52,8 +51,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
       ? []
       : [
           {
-            severity: 'warning' as const,
-            rule: 'cni-lacks-for-talos',
+            ...byRule('cni-lacks-for-talos'),
             message: `${place} in Git lacks values without which ${title} does not work on Talos: ${missing.join('; ')}`,
             hint: 'Add them in Git before you run `ichor apply`.',
             ...where,

@@ -1,7 +1,8 @@
 /** A CNI that replaces kube-proxy must go on with that until kube-proxy runs: else nothing serves the cluster's services. */
-import type { Finding } from '../../spec/finding.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { Draft } from '../core/step/draft.ts';
 
 /** Why the CNI is not changed in this round; undefined when it may be. */
@@ -9,8 +10,7 @@ export function heldCni({ input: { cluster, observation } }: Draft): Finding | u
   const differences = observation.nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
   if (!cluster.network.kubeProxy || !differences.some(switchesProxyOn)) return undefined;
   return {
-    severity: 'warning',
-    rule: 'cni-waits-for-kube-proxy',
+    ...byRule('cni-waits-for-kube-proxy'),
     message: 'the CNI is changed when kube-proxy runs: until then it serves the services',
     hint: '`ichor apply --confirm sync:manifests` starts kube-proxy, and then changes the CNI.',
   };

@@ -7,6 +7,7 @@ import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -257,8 +258,7 @@ function lacksNetwork({ input }: Draft): boolean {
 
 function waitsForNetwork({ title }: Recipe): Finding {
   return {
-    severity: 'notice',
-    rule: 'waits-for-cni',
+    ...byRule('waits-for-cni'),
     message: `${title} is not installed yet: its pods need a network, and the file says \`cni: none\``,
     hint: 'Run `ichor apply` again once the CNI runs, or name it in `network.cni`.',
   };

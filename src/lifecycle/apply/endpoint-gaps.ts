@@ -1,5 +1,6 @@
 /** Names the restarts of API servers during which the endpoint is silent, because no other control plane can take it over. */
 import { plural } from '../../base/plural.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp } from '../../spec/model.ts';
 import { changeConfig } from '../config/index.ts';
@@ -17,8 +18,7 @@ export function endpointGapFindings({ input: { cluster }, steps }: Draft): reado
   const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
   return [
     {
-      severity: 'notice',
-      rule: 'endpoint-gap',
+      ...byRule('endpoint-gap'),
       message: `the Kubernetes API is unavailable ${plural(count, 'once', `${count} times`)}, for 20 to 50 s: the API server restarts on ${alone.name}, which is ${why}. Pods keep running`,
       node: alone.name,
     },

@@ -5,6 +5,7 @@ import type { WantedImage } from '../../images/drift.ts';
 import { imageOf, wantedImage } from '../../images/node-image.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Plan } from '../core/plan/plan.ts';
@@ -134,8 +135,7 @@ function imageOnTheWay({ cluster }: PlanInput, node: NodeSpec, last: WantedImage
 
 function stuckFinding(why: string, runs: string | undefined): Finding {
   return {
-    severity: 'error',
-    rule: 'kubernetes-upgrade',
+    ...byRule('kubernetes-upgrade'),
     message: why,
     hint: `Write a version into the file that can be reached${runs === undefined ? '' : `: ${runs} or later`}.`,
   };

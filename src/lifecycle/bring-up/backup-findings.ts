@@ -2,10 +2,11 @@
 import { goodBackups, timeText } from '../../backup/names.ts';
 import { messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { traitsOf } from '../core/step/step-kind.ts';
 import type { RunParts } from '../core/runner/operation.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 
 /** Lists the backups only for a plan that bootstraps etcd. */
 export async function findUnusedBackup(
@@ -22,13 +23,13 @@ export async function findUnusedBackup(
     const message = `${cluster.name} has a backup from ${timeText(newest.takenAt)}. ${risk}`;
     const caveat = newest.isMissingKey ? ' That backup holds an outdated bundle, so pull the current one first.' : '';
     const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows all backups.`;
-    return [{ severity: 'warning', rule: 'backup-exists', message, hint }];
+    return [{ ...byRule('backup-exists'), message, hint }];
   } catch (reason) {
     signal.throwIfAborted();
     // A cluster that never ran may have no bucket yet.
     if (hasNewSecrets === true) return [];
     const message = `the backups of ${cluster.name} cannot be listed (${messageOf(reason)}). ${risk}`;
     const hint = 'If the cluster had data, run `ichor restore BACKUP` instead.';
-    return [{ severity: 'warning', rule: 'backups-unread', message, hint }];
+    return [{ ...byRule('backups-unread'), message, hint }];
   }
 }

@@ -8,6 +8,7 @@ import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from '../../observe/inventory/etcd.ts';
 import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
@@ -22,7 +23,7 @@ export function etcdFindings(cluster: Cluster, observation: Observation): readon
 }
 
 function alarmFindings(observation: Observation): readonly Finding[] {
-  return etcdAlarms(observation).map((alarm) => ({ severity: 'warning', rule: 'etcd-alarm', ...alarmWords(alarm) }));
+  return etcdAlarms(observation).map((alarm) => ({ ...byRule('etcd-alarm'), ...alarmWords(alarm) }));
 }
 
 function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
@@ -65,8 +66,7 @@ function hasStopped({ facts }: NodeObservation): boolean {
 /** etcd never takes a member back that was removed, and Talos joins only without data. */
 function removedFinding({ node, seen }: Plane): Finding {
   return about(node, {
-    severity: 'error',
-    rule: 'etcd-member-removed',
+    ...byRule('etcd-member-removed'),
     message: `${node.name} was removed from etcd and still has its old data: it cannot join with that`,
     hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
   });
@@ -88,8 +88,7 @@ const RECOVER = '`ichor backup` saves what is left, and `ichor restore FILE` sta
 function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
   return about(node, {
-    severity: 'warning',
-    rule: 'etcd-kept-alone',
+    ...byRule('etcd-kept-alone'),
     message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none: no new etcd is bootstrapped beside it`,
     hint: [
       `If it is only starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, it has lost its majority for good.`,
@@ -101,8 +100,7 @@ function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
 
 function leaderlessFinding({ node }: Plane): Finding {
   return about(node, {
-    severity: 'warning',
-    rule: 'etcd-without-majority',
+    ...byRule('etcd-without-majority'),
     message: `etcd on ${node.name} has no leader: most of its members are missing`,
     hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVER}`,
   });
@@ -121,8 +119,7 @@ function separateFinding(clusters: readonly SeparateEtcd[], observation: Observa
       ? `Ichor cannot tell which one is in use: look at each with \`kubectl --server https://ADDRESS:6443 get nodes,pods -A\`, and reset all but that one. ${others.map((cluster) => `To give up the cluster of ${cluster.nodes.join(', ')}: ${commandsFor(cluster)}`).join('. ')}.`
       : `The cluster of ${inUse.nodes.join(', ')} is the one in use. Reset ${others.flatMap(({ nodes }) => nodes).join(', ')}: ${others.map(commandsFor).join(', ')}. What was written to the other cluster is lost with that.`;
   return {
-    severity: 'error',
-    rule: 'separate-etcds',
+    ...byRule('separate-etcds'),
     message: `the control planes belong to ${clusters.length} separate etcd clusters: ${clusters.map(describeCluster).join('; ')}`,
     hint: `Somebody has bootstrapped more than once. ${advice} Then run \`ichor apply\`: they join.`,
   };

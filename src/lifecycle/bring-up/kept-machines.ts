@@ -11,6 +11,7 @@ import {
   mayHideEtcd,
 } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { factDigests, planned, type Draft } from '../core/step/draft.ts';
@@ -37,9 +38,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   );
   const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
   const result = `this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`;
-  const warning = (message: string, hint: string): readonly Finding[] => [
-    { severity: 'warning', rule: 'new-cluster', message, hint },
-  ];
+  const warning = (message: string, hint: string): readonly Finding[] => [{ ...byRule('new-cluster'), message, hint }];
   const unless = `If no control plane turns out to have etcd data, ${result}`;
   if (away.length > 0)
     return warning(

@@ -16,6 +16,7 @@ import {
 } from '../../observe/facts/observation.ts';
 import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -85,8 +86,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
   const isSilent = first !== undefined && hint === undefined;
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'node-unreachable',
+      ...byRule('node-unreachable'),
       message: `${node.name} is not reached: ${isSilent ? ports.map(describePort).join('; ') : why}`,
       ...(isSilent ? { hint: portHint(first.state) } : hint === undefined ? {} : { hint }),
     }),
@@ -110,8 +110,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
   if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
   return [
     about(node, {
-      severity: 'error',
-      rule: 'container-upgrade',
+      ...byRule('container-upgrade'),
       message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
       hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or write \`talos: ${runs}\`.`,
     }),
@@ -134,8 +133,7 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
     case 'missing':
       return [
         about(node, {
-          severity: 'error',
-          rule: 'install-disk-missing',
+          ...byRule('install-disk-missing'),
           message: `${node.name} has no disk to install to: ${chosen.why}`,
           hint: 'With such a selector the node takes its config and stays in maintenance. Correct `install.disk`.',
         }),
@@ -190,8 +188,7 @@ function configFindings(node: NodeSpec, observed: NodeObservation): readonly Fin
   if (observed.facts.config.kind === 'read') return rewriteFindings(node, observed.facts.config.value);
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'config-unread',
+      ...byRule('config-unread'),
       message: `${node.name}: its config cannot be compared with the file: ${observed.facts.config.why}`,
     }),
   ];
@@ -207,8 +204,7 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
     return [];
   return [
     about(node, {
-      severity: 'notice',
-      rule: 'config-rewritten',
+      ...byRule('config-rewritten'),
       message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
       ...(node.role === 'controlplane' && {
         hint: 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials.',
@@ -223,8 +219,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
   if (proxy?.state !== 'behind' || proxy.image !== proxy.wantedImage || areManifestsDue === true) return [];
   return [
     {
-      severity: 'notice',
-      rule: 'manifest-behind',
+      ...byRule('manifest-behind'),
       message: `${proxy.object} still runs as before, and Talos now has another manifest for it`,
       hint: '`ichor apply --confirm sync:manifests` updates it; so does the next Kubernetes upgrade.',
     },
@@ -237,8 +232,7 @@ function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Find
   const where = cluster.originOf(['network', 'vip'])?.where;
   return [
     {
-      severity: 'warning',
-      rule: 'vip-taken',
+      ...byRule('vip-taken'),
       message: `another machine has the address ${vipTaken}, the VIP of the control planes`,
       hint: 'Choose an address that is free and that no DHCP server hands out, as `network.vip` and in `endpoint`.',
       ...(where === undefined ? {} : { where }),
@@ -250,8 +244,7 @@ function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly
   const where = cluster.originOf(['endpoint'])?.where;
   const { host, outside = '' } = cluster.endpoint;
   return (balancer === undefined ? [] : balancerProblems(balancer)).map((problem) => ({
-    severity: 'warning',
-    rule: 'balancer-backends',
+    ...byRule('balancer-backends'),
     message: `the load balancer at ${host} (${outside}): ${problem}`,
     hint: BALANCER_HINT,
     ...(where === undefined ? {} : { where }),
@@ -263,8 +256,7 @@ function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly F
   if (valueOf(observed.facts.kubernetesNode)?.hasDiskPressure !== true) return [];
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'node-disk-pressure',
+      ...byRule('node-disk-pressure'),
       message: `${node.name} has DiskPressure: images that are pulled there are evicted before they are used`,
       hint: '`ichor status --evidence` shows what fills it, and what helps.',
     }),

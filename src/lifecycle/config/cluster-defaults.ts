@@ -5,6 +5,7 @@
 import { plural } from '../../base/plural.ts';
 import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { defaultAddedBy, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 
@@ -51,8 +52,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
   const names = [...new Set(unlike.flatMap((one) => one.names))];
   return [
     {
-      severity: 'notice',
-      rule: 'unlike-the-cluster',
+      ...byRule('unlike-the-cluster'),
       message: `${unlike.map(({ node }) => node).join(', ')} ${plural(unlike.length, 'has', 'have')} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
       hint: 'A patch makes all nodes the same: docs/reference/behaviour/upgrades.md.',
     },

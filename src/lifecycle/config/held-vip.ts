@@ -2,9 +2,10 @@
  * Whether kube-vip may have the VIP: not while a control plane announces it by Talos, or could take it for its own address. Both stand in its config,
  * which an adopted cluster or one that takes a confirmation keeps for now.
  */
-import { controlPlanes } from '../../spec/model.ts';
-import type { Finding } from '../../spec/finding.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { isPlannedChange } from '../core/step/step-kind.ts';
 
@@ -27,8 +28,7 @@ export function heldVip(draft: Draft): Finding | undefined {
   if (names.length === 0) return undefined;
   const where = cluster.originOf(['features', 'kube-vip'])?.where;
   return {
-    severity: 'warning',
-    rule: 'vip-held',
+    ...byRule('vip-held'),
     message: `kube-vip does not get the VIP yet: by their running config ${names.join(', ')} may still announce the VIP by Talos, or take it for their own address`,
     hint: 'The plan says below why that config is left alone, and what lets it change. Then run `ichor apply` again.',
     ...(where === undefined ? {} : { where }),

@@ -1,14 +1,15 @@
 /** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old or cannot follow. */
+import { shellWord } from '../../base/shell-word.ts';
 import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { identify } from '../../observe/inventory/inventory.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
-import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
-import { identify } from '../../observe/inventory/inventory.ts';
 
 interface MovingPart {
   readonly node: NodeSpec;
@@ -101,8 +102,7 @@ export function outdatedManifests({ removedObjects }: Observation): readonly Fin
   return ((removedObjects && valueOf(removedObjects)) ?? [])
     .filter(({ successor }) => successor !== undefined)
     .map(({ resource, names, minor, successor }) => ({
-      severity: 'warning',
-      rule: 'api-version-removed',
+      ...byRule('api-version-removed'),
       message: `Kubernetes ${minor} does not serve ${resource} any more, and these objects were written in that version: ${names.join(', ')}`,
       hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
     }));
@@ -110,8 +110,7 @@ export function outdatedManifests({ removedObjects }: Observation): readonly Fin
 
 function obstacle(message: string, hint: string, node?: NodeSpec): Finding {
   return {
-    severity: 'error',
-    rule: 'kubernetes-upgrade',
+    ...byRule('kubernetes-upgrade'),
     message,
     hint,
     ...(node === undefined ? {} : { node: node.name }),

@@ -12,6 +12,7 @@ import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
 import { isImageOf, kubernetesImages, type ImagePart } from '../../observe/machine-config/kubernetes-images.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -127,8 +128,7 @@ function switchedOff({ input }: Draft): readonly Finding[] {
     .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
     .map(({ document, path, to }) => `${document} ${path} ${to}`);
   return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
-    severity: 'warning',
-    rule: 'manifest-stays',
+    ...byRule('manifest-stays'),
     message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
     hint: `When something else does its work: \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
@@ -143,8 +143,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
     'an inline manifest goes from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
   return [
     {
-      severity: 'warning',
-      rule: 'manifest-stays',
+      ...byRule('manifest-stays'),
       message,
       hint: 'Delete them with `ichor kubectl` when nothing needs them.',
     },
@@ -163,8 +162,7 @@ function updated(manifests: readonly ManifestLook[], version?: string): readonly
     ? []
     : [
         {
-          severity: 'notice',
-          rule: 'manifest-updated',
+          ...byRule('manifest-updated'),
           message: `Ichor updates from Talos' manifests: ${texts.join(', ')}`,
         },
       ];
@@ -193,8 +191,7 @@ function leftAlone({ input }: Draft, manifests: readonly ManifestLook[]): readon
     .filter(({ object }) => !builtIn.has(object))
     .filter(({ state }) => state === 'foreign' || state === 'edited' || state === 'absent')
     .map(({ object, state, why, image, wantedImage }) => ({
-      severity: 'notice',
-      rule: 'manifest-left-alone',
+      ...byRule('manifest-left-alone'),
       message:
         state === 'absent'
           ? `${object} is not in the cluster, and Ichor does not recreate it`

@@ -5,6 +5,7 @@ import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 import { nodeIn, valueOf, type EtcdMember } from '../../observe/facts/observation.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { runningMachineOf } from '../../observe/inventory/etcd.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { confirmText, wordOf } from '../core/consent/consent.ts';
@@ -73,8 +74,7 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     const loss = `${former} is removed from etcd and Kubernetes, since ${node.name} gets its address`;
     if (asks(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' })) return [];
     return about(node, {
-      severity: 'error',
-      rule: 'address-of-a-member',
+      ...byRule('address-of-a-member'),
       message,
       hint: `${confirmText([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
     });
@@ -96,8 +96,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     }
     return [
       {
-        severity: 'error',
-        rule: 'etcd-member-unnamed',
+        ...byRule('etcd-member-unnamed'),
         message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
         hint: isRunning
           ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(name)}\`.`
@@ -121,8 +120,7 @@ export function blockedJoinFindings({ input, inventory, steps }: Draft): readonl
   if (joining.length === 0 || first === undefined) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'etcd-member-missing',
+      ...byRule('etcd-member-missing'),
       message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${plural(missing.length, 'is', 'are')} missing`,
       hint: missingHint(input.cluster, first),
     },

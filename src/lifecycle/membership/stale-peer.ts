@@ -1,5 +1,6 @@
 /** Only Talos' own reset takes a node out of the discovery service. After any other wipe, KubeSpan may route to the node's former identity. */
 import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
@@ -9,8 +10,7 @@ export function stalePeerFindings(node: NodeSpec, config: string): readonly Find
   if (!enablesKubeSpan(config)) return [];
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'kubespan-stale-peer',
+      ...byRule('kubespan-stale-peer'),
       message: `${node.name} is wiped without a reset, so KubeSpan may send its traffic to its former identity for up to 30 minutes`,
       hint: 'The discovery service forgets that identity by itself. If the run times out meanwhile, run it again then.',
     }),

@@ -2,19 +2,20 @@
  * Nodes that run at other addresses than the file says: they belong to this cluster, and are no new machines to be brought up. Each moves when it is named
  * with `--confirm`. What has to follow outside of the cluster is listed.
  */
-import { configOf } from '../../render/configured.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { isInside } from '../../spec/ip.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { isOfEndpoint, isOfIssuer } from '../../observe/facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../observe/facts/node-moves.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { about } from '../core/step/node-finding.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import { configOf } from '../../render/configured.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { isInside } from '../../spec/ip.ts';
+import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { confirmText, type ConsentWord } from '../core/consent/consent.ts';
+import { about } from '../core/step/node-finding.ts';
 
 export function renumberingFindings(
   cluster: Cluster,
@@ -25,8 +26,7 @@ export function renumberingFindings(
   const reserved = reservationFindings(cluster, observation);
   const tokens = tokenFindings(cluster, observation);
   const outside = outsideOf(cluster, observation, moves).map((message): Finding => ({
-    severity: 'notice',
-    rule: 'move-outside',
+    ...byRule('move-outside'),
     message,
   }));
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
@@ -37,8 +37,7 @@ export function renumberingFindings(
     ...moves.flatMap((move) => hindranceOf(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
     ...hiddenNodes(cluster, observation).map((node) =>
       about(node, {
-        severity: 'error',
-        rule: 'renumbering-unseen',
+        ...byRule('renumbering-unseen'),
         message: `${node.name} is not reached, and may still have its old address`,
         hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
       }),
@@ -67,8 +66,7 @@ function hindranceOf(
   if (holder !== undefined) {
     const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(`move:${holder}`));
     return about(node, {
-      severity: 'error',
-      rule: 'address-taken',
+      ...byRule('address-taken'),
       message: `${where}, which ${holder} has at present`,
       hint: isLeaving
         ? `It moves when ${holder} has moved.`
@@ -78,8 +76,7 @@ function hindranceOf(
   const unrest = whyNotDisrupted(cluster, observation, node.name);
   if (unrest !== undefined)
     return about(node, {
-      severity: 'error',
-      rule: 'renumbered',
+      ...byRule('renumbered'),
       message: where,
       hint: `Nothing is planned for it: ${unrest}.`,
     });
@@ -87,8 +84,7 @@ function hindranceOf(
   const [first] = unnamed;
   const reboots = missingReboots(observation, moves, confirmed);
   return about(node, {
-    severity: 'error',
-    rule: 'renumbered',
+    ...byRule('renumbered'),
     message: where,
     // Once is enough for all of them.
     ...(first === `move:${node.name}` && {
@@ -136,8 +132,7 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
   if (former === undefined) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'issuer-changes',
+      ...byRule('issuer-changes'),
       message: `the tokens of running pods name ${former} as their issuer: with another one the Kubernetes API refuses these pods for up to an hour`,
       hint: `Restart the pods afterwards, also those of kube-system. Or keep the issuer by a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
     },
@@ -153,8 +148,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     if (node.address.kind !== 'reserved') return [];
     if (observed?.reached.kind === 'maintenance' && observed.reached.address !== node.address.ip)
       return about(node, {
-        severity: 'warning',
-        rule: 'reservation-differs',
+        ...byRule('reservation-differs'),
         message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
         hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
       });
@@ -162,8 +156,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     const isAsking = config?.differences.some(({ effect }) => effect?.kind === 'network') === false;
     if (!isAsking || addresses === undefined || addresses.includes(node.address.ip)) return [];
     return about(node, {
-      severity: 'warning',
-      rule: 'reservation-differs',
+      ...byRule('reservation-differs'),
       message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
       hint: `Change the reservation there, then \`ichor reboot ${shellWord(node.name)}\`.`,
     });

@@ -1,8 +1,9 @@
 /** The ranges of pods and Services, and the DNS domain, cannot change in a running cluster. A node that joined with those of the file would not fit in. */
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
 
 export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
@@ -18,8 +19,7 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
     .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'maintenance')
     .map((node) =>
       about(node, {
-        severity: 'error',
-        rule: 'ranges-differ',
+        ...byRule('ranges-differ'),
         message: `${node.name} would join with other ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} than the cluster has`,
         hint: 'Write the values of the running cluster into `network`: the plan shows them.',
       }),

@@ -3,15 +3,16 @@
  * static address on a link that does not exist takes the machine off the network for good.
  */
 import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import type { ObservedLink } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
+import type { Finding } from '../../spec/finding.ts';
 import { primaryLink } from '../../spec/lint/node-network.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
-import type { ObservedLink } from '../../observe/facts/observation.ts';
 
 export type LinkRemark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -81,8 +82,7 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
       if (physical.length === 1 || link.addresses.length === 0) return [];
       return [
         {
-          severity: 'warning',
-          rule: 'link-ambiguous',
+          ...byRule('link-ambiguous'),
           message: `${node.name}: ${link.addresses.join(', ')} needs one physical link, but there are ${physical.map(describe).join(', ')}`,
           hint: 'Name the link with `mac` or `link`.',
         },
@@ -112,8 +112,7 @@ function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly Lin
   if (!isPrimary || found.up) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'link-down',
+      ...byRule('link-down'),
       message: `${node.name}: ${found.name} should have its address, but no cable is connected`,
       hint: 'Is the cable in another port?',
     },

@@ -16,6 +16,7 @@ import {
   whyQuorumMayNeed,
 } from '../../observe/inventory/power.ts';
 import { METHOD_TITLES, type BootChoice, type MethodReport } from '../../providers/power/port.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
@@ -120,7 +121,7 @@ function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): r
   const name = shellWord(node.name);
   const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
   const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` ends a halt, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
-  if (!isTarget(machine)) return [{ severity: 'warning', rule: 'medium-halts', message, hint, node: node.name }];
+  if (!isTarget(machine)) return [{ ...byRule('medium-halts'), message, hint, node: node.name }];
   asks(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
   return [];
 }

@@ -6,6 +6,7 @@ import { isHolderOf } from '../../observe/facts/holder.ts';
 import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { isHostname, planUnstaging } from '../config/index.ts';
@@ -71,11 +72,10 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
   for (const { spec } of stopped) names.delete(spec.name);
   const message = 'the Kubernetes API does not answer: Ichor cannot tell whether nodes run that are not in the file';
   if (names.size === 0)
-    return input.observation.kubernetes.kind === 'read' ? [] : [{ severity: 'warning', rule: 'may-stay-on', message }];
+    return input.observation.kubernetes.kind === 'read' ? [] : [{ ...byRule('may-stay-on'), message }];
   return [
     {
-      severity: 'warning',
-      rule: 'stays-on',
+      ...byRule('stays-on'),
       message: `${[...names].join(', ')} ${plural(names.size, 'stays', 'stay')} on: the file does not describe the machine, or its Talos API does not answer`,
       hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
     },

@@ -1,14 +1,15 @@
 /** `apply` powers on a machine that it is about to install, and no other: one that has been a node may be off for a reason. */
 import { shellWord } from '../../base/shell-word.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { methodsOf, reportedPower, whyMiswired } from '../../observe/inventory/power.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { confirmText } from '../core/consent/consent.ts';
 import { offers, type Draft } from '../core/step/draft.ts';
+import { about } from '../core/step/node-finding.ts';
 import { planPowerCycle, planPowerOn } from './plan-power-control.ts';
 
 /** Before the nodes are searched for. Proxmox starts its own VMs. */
@@ -31,13 +32,12 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   if (draft.barred.has(name) || binding.rival !== undefined) return undefined;
   const [methods, state] = [methodsOf(binding.seen), reportedPower(binding.seen)];
   const wrong = whyMiswired({ spec: node, specs: cluster.nodes, observation }, methods);
-  if (wrong !== undefined) return about(node, { severity: 'warning', rule: 'power-miswired', ...wrong });
+  if (wrong !== undefined) return about(node, { ...byRule('power-miswired'), ...wrong });
   const starts = methods.filter(({ can }) => can.includes('on'));
   const failure = starts.every((one) => one.failure !== undefined) ? starts[0]?.failure : undefined;
   if (failure !== undefined)
     return about(node, {
-      severity: 'warning',
-      rule: 'power-unread',
+      ...byRule('power-unread'),
       message: `Ichor cannot tell whether ${name} is powered on: ${failure.message}`,
       ...(failure.hint !== undefined && { hint: failure.hint }),
     });
@@ -63,8 +63,7 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
       ? 'Ichor cannot tell whether it is installed already'
       : 'no method can start it';
   return about(node, {
-    severity: 'warning',
-    rule: 'powered-off',
+    ...byRule('powered-off'),
     message: `${name} ${state === 'off' ? 'is powered off' : 'does not answer'}, and this run does not power it on: ${why}`,
     hint: `\`ichor power on ${shellWord(name)}\` starts it${isOffered ? `; so does ${confirmText([`start:${name}`])}` : ''}.`,
   });

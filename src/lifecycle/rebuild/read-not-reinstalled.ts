@@ -1,6 +1,7 @@
 /** Reads what runs in the cluster now and will be missing after a `rebuild`. */
 import { manifestsInstall, notReinstalled } from '../../addons/reinstalled.ts';
 import { kindLister, listInstallations } from '../../kubernetes/installations.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -29,20 +30,17 @@ export async function readNotReinstalled(
     cni.kind !== 'none' || cni.install !== undefined || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
   const findings: readonly (Finding | false)[] = [
     !hasNetwork && {
-      severity: 'warning',
-      rule: 'rebuild-without-cni',
+      ...byRule('rebuild-without-cni'),
       message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
       hint: 'Name the CNI in `network.cni`. `ichor import cluster` in an empty folder writes that key from what runs.',
     },
     lost.length > 0 && {
-      severity: 'warning',
-      rule: 'not-reinstalled',
+      ...byRule('not-reinstalled'),
       message: `the rebuild does not bring these back, nor what they deploy: ${lost.join(', ')}`,
       hint: 'Add them to the cluster file or to its Git repository, or install them again afterwards.',
     },
     running === undefined && {
-      severity: 'notice',
-      rule: 'workloads-unread',
+      ...byRule('workloads-unread'),
       message: 'the workloads could not be read from Kubernetes, so the plan cannot list those that will not come back',
     },
   ];

@@ -3,6 +3,7 @@
  * node with a mark tells every later run, on any computer, that the wipes are over.
  */
 import { IchorError } from '../../base/errors.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { converge } from '../apply/index.ts';
@@ -120,8 +121,7 @@ function rebuilding(
 }
 
 const RESUMED: Finding = {
-  severity: 'warning',
-  rule: 'rebuild-continues',
+  ...byRule('rebuild-continues'),
   message: 'an earlier rebuild has wiped the machines and has not ended: this run finishes it, and wipes nothing',
   hint: '`--again` wipes them once more.',
 };

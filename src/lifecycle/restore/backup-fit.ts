@@ -8,11 +8,12 @@ import { IchorError } from '../../base/errors.ts';
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { minorOf, tryParseVersion } from '../../catalog/version.ts';
+import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
-import { kubernetesImages } from '../../observe/machine-config/kubernetes-images.ts';
 
 /** A control plane as it will be when etcd starts: with the config that it runs, or that it is about to get. */
 export interface ControlPlaneSetup {
@@ -86,8 +87,7 @@ function checkKubernetes({ path, contents }: BackupFacts, { node, config }: Cont
   // In the middle of an upgrade, both versions have served this data.
   if (ahead === 0 || minorsAhead(runs, contents.olderKubernetes ?? contents.kubernetes) === 0) return [];
   const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
-  if (ahead === 1)
-    return [{ severity: 'warning', rule: 'restore-upgrades', message: `${message}: the restore upgrades the data` }];
+  if (ahead === 1) return [{ ...byRule('restore-upgrades'), message: `${message}: the restore upgrades the data` }];
   throw refusal(
     `${message}, which ${ahead < 0 ? 'may not read it' : 'skips a minor version'}`,
     `Restore it on ${contents.kubernetes}: write that as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,

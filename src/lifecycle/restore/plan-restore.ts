@@ -6,6 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
@@ -254,7 +255,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
 }
 
 function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
-  const finding = { severity: 'warning', rule: 'restore-leaves-out' } as const;
+  const finding = { ...byRule('restore-leaves-out') } as const;
   const reboot = `\`ichor reboot ${shellWord(name)}\``;
   if (seen.reached.kind === 'secure')
     return {

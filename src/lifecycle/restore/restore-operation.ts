@@ -10,17 +10,18 @@ import {
 } from '../../backup/database-file.ts';
 import { ageText, timeText } from '../../backup/names.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { openNode } from '../core/step/change-node.ts';
-import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
-import { planRestore, type Restoring } from './plan-restore.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
-import type { PlanInput } from '../core/step/draft.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { Plan } from '../core/plan/plan.ts';
+import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import { openNode } from '../core/step/change-node.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
+import { planRestore, type Restoring } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 
 export interface RestoreFacts {
@@ -171,5 +172,5 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
     former.length > 0 &&
       `the backup has Nodes that the file lacks: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
     newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
-  ].flatMap((message) => (message === false ? [] : { severity: 'warning', rule: 'backup-differs', message }));
+  ].flatMap((message) => (message === false ? [] : { ...byRule('backup-differs'), message }));
 }

@@ -1,12 +1,13 @@
 /** Replaces secrets of the running cluster. Why no node is ever locked out: docs/design/20-a-rotation-reads-its-phase.md. */
 import { IchorError } from '../../base/errors.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
-import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
-import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
-import { planRotation } from './rotation-steps.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { asks, draftOf, type Draft } from '../core/step/draft.ts';
+import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
+import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
+import { planRotation } from './rotation-steps.ts';
 import { finishSecrets } from './steps/rotation-tasks.ts';
 
 export interface RotateOptions {
@@ -71,8 +72,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
 function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
   if (copy === undefined && dropped.length === 0)
     draft.findings.push({
-      severity: 'warning',
-      rule: 'no-bundle-copy',
+      ...byRule('no-bundle-copy'),
       message: `${file} will be the only copy of the new secrets: there is no age recipient to encrypt another one for`,
       hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
     });

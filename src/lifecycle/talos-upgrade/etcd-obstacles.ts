@@ -4,6 +4,7 @@ import type { CatalogFinding } from '../../catalog/finding.ts';
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -66,8 +67,7 @@ export function olderMemberFindings(draft: Draft): readonly Finding[] {
     const own = etcdVersion(node.talos, effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcd.image);
     if (own === undefined || !running.every((other) => other && !isAtLeastMinor(own, minorOf(other)))) return [];
     return about(node, {
-      severity: 'error',
-      rule: 'etcd-too-old',
+      ...byRule('etcd-too-old'),
       message: `${node.name} would get etcd ${minorOf(own)} with Talos ${node.talos}, which cannot join the newer etcd of the other control planes`,
       hint: 'Give it the version of Talos that they run.',
     });

@@ -3,13 +3,14 @@
  * server/etcdserver/version/downgrade.go): a rollback or a fallback to 1.13 then ends there. Said before the last one goes.
  */
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { etcdOf } from '../../talos/effective/effective-config.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes } from '../../spec/model.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { upgrade } from './steps/upgrade.ts';
 
@@ -33,8 +34,7 @@ export function etcdWayBack(
   const reopen = '`talosctl etcd downgrade enable 3.6`';
   return [
     {
-      severity: 'warning',
-      rule: 'etcd-no-way-back',
+      ...byRule('etcd-no-way-back'),
       message: `etcd moves to 3.7 when the ${isAlone ? '' : 'last '}control plane is upgraded to Talos ${NEWER}, and then does not start on Talos 1.13`,
       hint: isAlone
         ? `A rollback needs ${reopen} first.`

@@ -11,6 +11,7 @@ import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { neededFiles } from '../../observe/machine-config/image-needs.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { documentName } from '../../talos/config-values.ts';
@@ -118,8 +119,7 @@ function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Fi
   if (node.boot.persistent !== true) return [];
   return [
     about(node, {
-      severity: 'notice',
-      rule: 'boot-server-follows',
+      ...byRule('boot-server-follows'),
       message: `${node.name} boots from the network at every start: after the upgrade its boot server has to give it ${talos}`,
       hint: '`ichor serve netboot` does so by itself; for another server run `ichor export netboot` right after the upgrade.',
     }),
@@ -248,8 +248,7 @@ function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
     .flatMap(({ consent, message, hint }) =>
       consent?.action === 'reboot'
         ? {
-            severity: 'warning',
-            rule: 'only-voter',
+            ...byRule('only-voter'),
             message,
             ...optional('hint', hint),
             ...optional('node', consent.node),
@@ -263,8 +262,7 @@ function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift)
   if (removed.length === 0) return [];
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'extensions-removed',
+      ...byRule('extensions-removed'),
       message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${plural(removed.length, 'it', 'them')}: the upgrade removes ${plural(removed.length, 'it', 'them')}`,
       hint: `To keep ${plural(removed.length, 'it', 'them')}: image: { extensions+: [${removed.join(', ')}] }`,
     }),
@@ -277,15 +275,14 @@ function remarksOf(node: NodeSpec, observed: NodeObservation, wanted: WantedImag
   if (reached.kind === 'secure' && unread?.kind === 'unread') {
     return [
       about(node, {
-        severity: 'warning',
-        rule: 'image-unread',
+        ...byRule('image-unread'),
         message: `${node.name}: Ichor cannot tell whether it runs the wanted image: ${unread.why}`,
       }),
     ];
   }
   if (!isFactoryImage(wanted)) return [];
   return contentGaps(observed, wanted).map((gap) =>
-    about(node, { severity: 'warning', rule: 'image-content', message: `${node.name}: ${gap}` }),
+    about(node, { ...byRule('image-content'), message: `${node.name}: ${gap}` }),
   );
 }
 

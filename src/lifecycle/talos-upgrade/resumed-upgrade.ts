@@ -1,19 +1,20 @@
 /** An upgrade that a killed run has begun: its node is drained, and may have the new image on its disk. */
 import { shellWord } from '../../base/shell-word.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { about } from '../core/step/node-finding.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { upgrade } from './steps/upgrade.ts';
-import { withoutSteps, type Plan } from '../core/plan/plan.ts';
 
 export function unbootedImageFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
   const image = valueOf(facts.unbootedImage);
   if (image == null) return [];
   const message = `${node.name} has ${image} installed, and any reboot starts it`;
   const hint = `\`ichor apply\` finishes the upgrade, and \`ichor rollback ${shellWord(node.name)}\` drops the image.`;
-  return [about(node, { severity: 'warning', rule: 'image-not-booted', message, hint })];
+  return [about(node, { ...byRule('image-not-booted'), message, hint })];
 }
 
 /**

@@ -4,6 +4,7 @@
 import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import { runsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { unknownKinds } from '../bring-up/index.ts';
@@ -27,7 +28,7 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
   const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
   const hint = 'That does no harm if it ran 1.14 already, or `talosctl etcd downgrade enable 3.6` was run.';
   asks(draft, { action: 'downgrade', subject: `${name}/etcd`, node: name, loss: message, need: 'required', hint });
-  return [{ severity: 'warning', rule: 'etcd-no-way-back', message, node: name }];
+  return [{ ...byRule('etcd-no-way-back'), message, node: name }];
 }
 
 /** Talos does not load a config with a document that it does not know, and has no API then (controllers/config/acquire.go). */
@@ -44,7 +45,7 @@ function newerDocuments(draft: Draft, name: string): readonly Finding[] {
   const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
   const hint = `Unless it ran ${minorOf(talos)} already, reinstall it: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
   asks(draft, { action: 'downgrade', subject: `${name}/config`, node: name, loss: message, need: 'required', hint });
-  return [{ severity: 'warning', rule: 'config-no-way-back', message, node: name }];
+  return [{ ...byRule('config-no-way-back'), message, node: name }];
 }
 
 function unsupportedKubernetes({ observation }: PlanInput, name: string): readonly Finding[] {

@@ -1,15 +1,16 @@
 /** Chooses the notes of the releases on the way that concern this cluster, by what each node runs and what the file gives it. */
+import { optional } from '../../base/record.ts';
 import { upgradeNotes, type Subject } from '../../catalog/changes.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { optional } from '../../base/record.ts';
 import { isBeyondTables, isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
 /** Each note once, for all nodes that it concerns. `lastTalos`: where the run brings them. */
@@ -51,8 +52,7 @@ export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
   return [...new Set(nodes.map(({ talos }) => talos))].filter(isBeyondTables).map((talos) => {
     const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
     return {
-      severity: 'notice',
-      rule: 'talos-without-notes',
+      ...byRule('talos-without-notes'),
       message: `Talos ${talos} is newer than this Ichor, which has no notes for this release${isRead ? ', only untested ones from its beta' : ''}`,
       hint: 'Read its release notes. Each node validates its own config before it takes it.',
     };

@@ -1,5 +1,6 @@
 /** What ends with a cluster, and what outlives it: listed with the plan, while Kubernetes can still tell. */
 import type { PersistentVolume } from '../../kubernetes/persistent-volumes.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 
@@ -16,20 +17,17 @@ export function outlivingFindings(
   const kept = remote.filter((one) => !lost.includes(one));
   const findings: readonly (Finding | false)[] = [
     lost.length > 0 && {
-      severity: 'warning',
-      rule: 'volumes-lost',
+      ...byRule('volumes-lost'),
       message: `these volumes are stored by the cluster itself, and end with it: ${lost.map(({ claim, driver }) => `${claim} (${driver})`).join('; ')}`,
       hint: 'Back them up first.',
     },
     kept.length > 0 && {
-      severity: 'warning',
-      rule: 'volumes-outlive',
+      ...byRule('volumes-outlive'),
       message: `these volumes outlive the cluster, and nothing will refer to them: ${kept.map(({ claim, driver, handle }) => `${claim} (${driver}: ${handle})`).join('; ')}`,
       hint: 'Save `kubectl get pv -o yaml` to use them again, or delete their claims first to free the space.',
     },
     keep !== undefined && {
-      severity: 'notice',
-      rule: 'secrets-outlive',
+      ...byRule('secrets-outlive'),
       message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets end with it`,
     },
   ];

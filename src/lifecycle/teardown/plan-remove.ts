@@ -5,6 +5,7 @@ import { hasOpenPort, isVoter } from '../../observe/facts/node-state.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import { asks, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
@@ -67,8 +68,7 @@ export function planLeaving(
 
 function notWiped(node: string): Finding {
   return {
-    severity: 'warning',
-    rule: 'not-wiped',
+    ...byRule('not-wiped'),
     message: `${node} does not answer: this run neither drains nor wipes it`,
     hint: "Unless an earlier run has wiped it, its disk has the cluster's keys, and it comes back when it boots. Wipe the disk before that.",
     node,

@@ -3,6 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { asks, type Draft } from '../core/step/draft.ts';
@@ -112,7 +113,7 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
   if (machine !== undefined || !wholeDisk)
     asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
-    draft.findings.push(about(node, { severity: 'warning', rule: 'node-unreachable', message: because, hint }));
+    draft.findings.push(about(node, { ...byRule('node-unreachable'), message: because, hint }));
 }
 
 /** A machine that the user has given up is wiped from the network, where its power control can do that. Any other is waited for. */

@@ -8,6 +8,7 @@ import { valueOf } from '../../observe/facts/observation.ts';
 import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { confirmText, destroyConsent } from '../core/consent/consent.ts';
@@ -161,8 +162,7 @@ function refuseUnlisted(draft: Draft): void {
 
 function notWiped(node: NodeSpec): Finding {
   return about(node, {
-    severity: 'warning',
-    rule: 'not-wiped',
+    ...byRule('not-wiped'),
     message: `${node.name} does not answer: this run does not wipe it`,
     hint: "Unless an earlier run has wiped it, its disk has the cluster's keys and data.",
   });
@@ -176,5 +176,5 @@ function keptVolumes({ inventory }: Draft, node: NodeSpec, { wholeDisk }: Teardo
   );
   if (ids.length === 0) return [];
   const message = `${node.name} keeps the data of its volumes ${ids.join(', ')}`;
-  return [{ severity: 'notice', rule: 'volumes-stay', message, node: node.name }];
+  return [{ ...byRule('volumes-stay'), message, node: node.name }];
 }

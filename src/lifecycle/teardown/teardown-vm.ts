@@ -2,6 +2,7 @@
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { reachNode } from '../bring-up/index.ts';
@@ -84,5 +85,5 @@ export function keptDisks(node: string, { disks }: FoundMachine, isRebuilt: bool
   const kept = disks.filter(({ role }) => role === 'foreign' || (isRebuilt && role === 'data'));
   if (kept.length === 0) return [];
   const message = `these disks of ${node} keep their data: ${kept.map(({ key, volume }) => `${key} (${volume})`).join(', ')}`;
-  return [{ severity: 'notice', rule: 'volumes-stay', message, node }];
+  return [{ ...byRule('volumes-stay'), message, node }];
 }

@@ -2,11 +2,12 @@
 import { mediaOf } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nearRanges } from '../../observe/discovery/subnet-scan.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
 
 export interface Wiping {
@@ -29,13 +30,11 @@ export function wayBackFindings(wiping: Wiping): readonly Finding[] {
   const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
-    .map(({ why, hint }) =>
-      about(node, { severity: 'error', rule: 'no-way-back', message: `${node.name} ${why}`, hint }),
-    );
+    .map(({ why, hint }) => about(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
   const doubt = wiping.isVm ? undefined : unseenMedium(wiping);
   if (doubt === undefined) return errors;
   const message = `${node.name} ${doubt.why}`;
-  return [...errors, about(node, { severity: 'warning', rule: 'way-back-unseen', message, hint: doubt.hint })];
+  return [...errors, about(node, { ...byRule('way-back-unseen'), message, hint: doubt.hint })];
 }
 
 function notDirect({ seen: { reached } }: Wiping): Obstacle {

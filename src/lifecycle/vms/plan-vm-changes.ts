@@ -6,6 +6,7 @@ import { nodesInTurn } from '../../observe/facts/node-turns.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { HardwareDifference } from '../../providers/proxmox/hardware.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { networkChanges } from '../config/index.ts';
@@ -41,7 +42,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
     // Where the node does not answer, `foreign-vm` says it.
     if (vm.kind !== 'other' || !['secure', 'maintenance'].includes(seen.reached.kind)) return [];
     const message = `${node.name}: VM ${vm.machine.vmid} ${vm.why}, so Ichor does not change it`;
-    return about(node, { severity: 'warning', rule: 'vm-not-the-node', message, hint: 'Check `proxmox.vmid`.' });
+    return about(node, { ...byRule('vm-not-the-node'), message, hint: 'Check `proxmox.vmid`.' });
   });
 }
 
@@ -67,8 +68,7 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
   const hint = `To let Ichor manage it, remove it from Terraform's state and apply with ${confirm}.`;
   return [
     about(node, {
-      severity: 'notice',
-      rule: 'vm-not-adopted',
+      ...byRule('vm-not-adopted'),
       message: `${node.name} runs on ${vm}, which Ichor has not created`,
       hint,
     }),
@@ -99,7 +99,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
     draft.barred.add(node.name);
     const message = `${node.name} would get another address and another bridge or VLAN at once, and neither could be tried alone`;
     const hint = `Apply one change after the other, or run \`ichor rebuild --node ${node.name}\`.`;
-    return [about(node, { severity: 'error', rule: 'vm-network-and-address', message, hint })];
+    return [about(node, { ...byRule('vm-network-and-address'), message, hint })];
   }
   planNetwork(draft, subject, of('network'));
   planResize(draft, subject, of('cold'));

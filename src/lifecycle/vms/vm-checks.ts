@@ -1,9 +1,10 @@
 /** Facts from Proxmox about the virtual machines of nodes that a person must know. */
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import type { FoundMachine } from '../../providers/proxmox/machines.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 
 /** A machine that was not made by Ichor is never touched: its owner must say what is meant. */
 export function machineFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
@@ -12,8 +13,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
   if (observed.reached.kind === 'unreachable' && !isMeant(node, machine))
     return [
       about(node, {
-        severity: 'error',
-        rule: 'foreign-vm',
+        ...byRule('foreign-vm'),
         message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not make it`,
         hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
       }),
@@ -21,8 +21,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'vm-snapshot',
+      ...byRule('vm-snapshot'),
       message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
       hint: 'Remove the snapshot in Proxmox. A backup of etcd is `talosctl etcd snapshot`.',
     }),
@@ -40,8 +39,7 @@ export function unseenMachines(cluster: Cluster, observation: Observation): read
   return [...names].map(([why, nodes]) => {
     const where = cluster.originOf(['nodes', nodes[0] ?? '', 'proxmox'])?.where;
     return {
-      severity: 'warning',
-      rule: 'vm-unread',
+      ...byRule('vm-unread'),
       message: `Ichor cannot check the virtual machines of ${nodes.join(', ')}: ${why}`,
       ...(where === undefined ? {} : { where }),
     };

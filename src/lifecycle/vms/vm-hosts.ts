@@ -2,6 +2,7 @@
 import { binarySize } from '../../base/byte-size.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { HostLoad } from '../../providers/proxmox/port.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -92,8 +93,7 @@ function movedTogether(cluster: Cluster, observation: Observation): readonly Fin
   if (crowded === undefined || moved === undefined) return [];
   return [
     about(moved, {
-      severity: 'warning',
-      rule: 'vm-one-host',
+      ...byRule('vm-one-host'),
       message: crowded,
       hint: `Migrate the VM of ${moved.name} back to ${moved.proxmox?.host}.`,
     }),

@@ -2,19 +2,20 @@
  * Talos opens a volume with one of the keys of its config, and only then writes the others into the LUKS header (siderolabs/talos
  * internal/pkg/encryption Handler.Open). With new keys alone the volume stays locked from the next boot on.
  */
-import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
-import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
-import { configValues } from '../../talos/config-values.ts';
-import { documentsOf } from '../../talos/effective/documents.ts';
-import { effectiveHost } from '../../talos/effective/host.ts';
-import { volumeIdOf } from '../../images/disks/volume-documents.ts';
 import { fieldsOf, listField } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
+import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
+import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
+import { volumeIdOf } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { parseConfig } from '../../observe/machine-config/canonical.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { effectiveHost } from '../../talos/effective/host.ts';
 import { about } from '../core/step/node-finding.ts';
 
 export interface KeyRisk {
@@ -79,8 +80,7 @@ export function unencryptedFinding(node: NodeSpec, id: string): Finding {
       ? `ichor rebuild --node ${name}`
       : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
   return about(node, {
-    severity: 'error',
-    rule: 'volume-not-encrypted',
+    ...byRule('volume-not-encrypted'),
     message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
     hint: `\`${command}\` recreates it, and also erases EPHEMERAL. Or remove its \`encryption\` from the file.`,
   });
@@ -88,12 +88,12 @@ export function unencryptedFinding(node: NodeSpec, id: string): Finding {
 
 export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume): Finding {
   const message = `the encrypted volume ${id} on ${node.name} is locked: ${error.replaceAll(/\s+/g, ' ').trim()}`;
-  return about(node, { severity: 'error', rule: 'volume-locked', message, hint: LOCKED_VOLUME.remedy });
+  return about(node, { ...byRule('volume-locked'), message, hint: LOCKED_VOLUME.remedy });
 }
 
 export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {
   const name = shellWord(node.name);
-  const error = (rule: string, message: string, hint: string): Finding =>
+  const error = (rule: RuleId, message: string, hint: string): Finding =>
     about(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
   switch (kind) {
     case 'no-keys':
@@ -150,8 +150,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
     )
     .map(({ document, path }) =>
       about(node, {
-        severity: 'warning',
-        rule: 'encryption-format-stays',
+        ...byRule('encryption-format-stays'),
         message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is recreated`,
       }),
     );

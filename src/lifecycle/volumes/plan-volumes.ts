@@ -15,6 +15,7 @@ import { isConfigured } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { isLocked } from '../../observe/facts/volumes.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { defaultsKeptOff } from '../config/index.ts';
 import { factDigests, planned, type Draft } from '../core/step/draft.ts';
@@ -97,8 +98,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ...locked,
     ...homeless.map(({ need, why }) =>
       about(node, {
-        severity: 'error',
-        rule: 'volume-without-room',
+        ...byRule('volume-without-room'),
         message: `${node.name}: ${need.volume.id} cannot be made: ${why}`,
         hint: 'Make it smaller, or use another disk.',
       }),
@@ -189,8 +189,7 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
   if (isOnOtherDisk !== true) return [];
   return [
     about(node, {
-      severity: 'warning',
-      rule: 'volume-on-other-disk',
+      ...byRule('volume-on-other-disk'),
       message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not take that disk' : `takes ${disk}`}, and is not in effect until the volume is recreated`,
       hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
     }),
@@ -200,7 +199,7 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
 function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
   return needs.flatMap(({ change }) =>
     change?.kind === 'grow'
-      ? [about(node, { severity: 'notice', rule: 'volume-grows', message: `${node.name}: ${change.text}` })]
+      ? [about(node, { ...byRule('volume-grows'), message: `${node.name}: ${change.text}` })]
       : [],
   );
 }
@@ -215,8 +214,7 @@ function leaving(
     .filter(isLeft)
     .map((volume) =>
       about(node, {
-        severity: 'notice',
-        rule: 'volume-left',
+        ...byRule('volume-left'),
         message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
         ...(volume.location === undefined
           ? {}

@@ -2,15 +2,16 @@
  * Compares a machine's own disks with its install disk and its volumes, before anything is sent to it: no room, no disk, another system's
  * data, another Talos.
  */
+import { shellWord } from '../../base/shell-word.ts';
 import { lintInstallDiskSize } from '../../images/disks/install-disk.ts';
 import { observedBudgets, usesOf } from '../../images/disks/node-budget.ts';
 import { describeResolvedDisk, resolveDiskSelector } from '../../images/disks/selector.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { resolveInstallDisk } from './install-disk.ts';
-import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
-import { shellWord } from '../../base/shell-word.ts';
 
 export type Remark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -47,8 +48,7 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
   if (system == null || chosen.kind !== 'found' || chosen.disk.devPath === system.devPath) return [];
   return [
     {
-      severity: 'warning',
-      rule: 'install-disk-is-another',
+      ...byRule('install-disk-is-another'),
       message: `${node.name}: \`install.disk\` takes ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
       hint: 'Correct `install.disk`: with such a selector a new install would write over the wrong disk.',
     },
@@ -129,8 +129,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
     case 'none':
       return [
         {
-          severity: 'error',
-          rule: 'volume-disk-missing',
+          ...byRule('volume-disk-missing'),
           message: `${what} has no disk: ${resolved.why}`,
           hint: 'Correct its `disk`. `ichor discover` shows a selector for each disk.',
         },
@@ -156,8 +155,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
       if (taken?.foreign === undefined || taken.devPath === target?.devPath) return [];
       return [
         {
-          severity: 'error',
-          rule: 'volume-disk-foreign',
+          ...byRule('volume-disk-foreign'),
           message: `${what} is to be made on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
           hint: `Talos makes no volume over other data. If it may go: \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
         },

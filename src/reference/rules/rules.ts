@@ -33,7 +33,7 @@ const ACCEPT_RULES = {
   ],
 } as const satisfies RuleEntries;
 
-export const RULE_GROUPS: readonly RuleGroup[] = [
+const GROUPS = [
   { title: 'Syntax and layers', about: 'file', rules: FILE_RULES },
   { title: 'Nodes, boot and VMs', about: 'file', rules: NODE_RULES },
   { title: 'Power control', about: 'file', rules: POWER_RULES },
@@ -47,7 +47,21 @@ export const RULE_GROUPS: readonly RuleGroup[] = [
   { title: 'Rebuilds', about: 'run', rules: REBUILD_RULES },
   { title: 'Files with secrets', about: 'secrets', rules: SECRET_RULES },
   { title: 'Accepted warnings', about: 'accept', rules: ACCEPT_RULES },
-];
+] as const;
+
+export const RULE_GROUPS: readonly RuleGroup[] = GROUPS;
+
+type Severity = 'error' | 'warning' | 'notice';
+
+/** The ids in these tables whose severity is one of `Wanted`. */
+type IdsWith<Table, Wanted> = Table extends RuleEntries
+  ? { [Id in keyof Table]: Table[Id][0] extends Wanted ? Id : never }[keyof Table]
+  : never;
+
+export type RuleId = IdsWith<(typeof GROUPS)[number]['rules'], string>;
+
+/** A rule that always has the same severity. */
+export type FixedRuleId = IdsWith<(typeof GROUPS)[number]['rules'], Severity>;
 
 export interface Rule extends Pick<RuleGroup, 'about'> {
   readonly severity: RuleEntry[0];
@@ -60,6 +74,11 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
     Object.entries(rules).map(([name, [severity, meaning, remedy]]) => [name, { about, severity, meaning, remedy }]),
   ),
 );
+
+/** The `severity` and `rule` of a finding. Only a rule whose severity depends on the case states it where it is reported. */
+export function byRule(rule: FixedRuleId): { readonly severity: Severity; readonly rule: RuleId } {
+  return { severity: RULES.get(rule)?.severity as Severity, rule };
+}
 
 /** Undefined for a rule that `accept` can name. */
 export function whyNotAcceptable({ severity, about }: Rule): string | undefined {

@@ -3,6 +3,7 @@
  * values, and the file of a running cluster must stay usable.
  */
 import { isRecord, type Fields } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import { controlPlanes } from '../model.ts';
@@ -86,8 +87,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
 
 function nested(wrapper: string): ValuesProblem {
   return {
-    severity: 'warning',
-    rule: 'addon-values-nested',
+    ...byRule('addon-values-nested'),
     value: wrapper,
     message: `the values under \`${wrapper}\` have no effect, because there is no such top-level value`,
     hint: 'They were written for an umbrella chart or a whole object. Move the values themselves to the top level.',

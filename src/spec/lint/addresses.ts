@@ -1,13 +1,19 @@
 /** Addresses and identities of machines: each is inside its subnet, used once, and not taken by anything else. */
 import ipaddr from 'ipaddr.js';
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import { canonicalIp, contains, isInside, parseCidr, parseIp, type Cidr, isLinkLocal } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes, wantedIp } from '../model.ts';
+import { canonicalIp, contains, isInside, isLinkLocal, parseCidr, parseIp, type Cidr } from '../ip.ts';
+import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { defaultGateways } from './gateway.ts';
 import { primaryLink } from './node-network.ts';
-import { type ConfigRule, type ConfiguredCluster, type LintRule, type LintedCluster, findingIn } from './rule.ts';
-import { findingAt } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+} from './rule.ts';
 
 export const addressConfigRules: readonly ConfigRule[] = [
   {
@@ -52,7 +58,7 @@ function checkLinkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
       .filter((ip) => owners.has(ip) && ip !== canonicalIp(wantedIp(node) ?? ''))
       .map((ip) => {
         const message = `a link of \`${node.name}\` has ${ip}, which is the address of \`${owners.get(ip)}\``;
-        const finding = { severity: 'error', rule: 'duplicate-address', message, node: node.name } as const;
+        const finding = { ...byRule('duplicate-address'), message, node: node.name } as const;
         return findingAt(cluster, finding, ['nodes', node.name, 'links'], ['nodes', node.name]);
       }),
   );
@@ -66,7 +72,7 @@ function checkAddress(
   const text = wantedIp(node);
   const ip = text === undefined ? undefined : parseIp(text);
   if (text === undefined || ip === undefined) return [];
-  const at = (rule: string, message: string, hint?: string): Finding =>
+  const at = (rule: RuleId, message: string, hint?: string): Finding =>
     findingAt(cluster, { severity: 'error', rule, message, node: node.name, ...(hint !== undefined && { hint }) }, [
       'nodes',
       node.name,
@@ -159,20 +165,20 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
     if (gateways.includes(vip))
       return findingIn(
         cluster,
-        { severity: 'error', rule: 'vip-is-gateway', message: `${subject} is the gateway's address` },
+        { ...byRule('vip-is-gateway'), message: `${subject} is the gateway's address` },
         origin,
       );
     if (subnet === undefined || networks.some((network) => isInside(vip, network))) return [];
     const message = `${subject} is outside of \`network.subnet\` ${subnet}: a layer-2 VIP answers by ARP, so only machines with a wider subnet find it`;
-    return findingIn(cluster, { severity: 'warning', rule: 'vip-outside-subnet', message }, origin);
+    return findingIn(cluster, { ...byRule('vip-outside-subnet'), message }, origin);
   });
 }
 
 interface Claim {
   /** Default error. Hypervisors give disks of different VMs the same serial. */
-  readonly severity?: 'warning';
+  readonly severity?: Finding['severity'];
   readonly what: string;
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly value: string;
   readonly node: NodeSpec;
   readonly path: readonly string[];
@@ -227,15 +233,17 @@ function claimsOf(node: NodeSpec): readonly Claim[] {
   return [
     ...(ip === undefined
       ? []
-      : [{ what: 'address', rule: 'duplicate-address', value: canonicalIp(ip), node, path: ['address'] }]),
-    ...macs.map((value) => ({ what: 'MAC', rule: 'duplicate-mac', value, node, path: ['mac'] })),
+      : [{ what: 'address', rule: 'duplicate-address' as const, value: canonicalIp(ip), node, path: ['address'] }]),
+    ...macs.map((value) => ({ what: 'MAC', rule: 'duplicate-mac' as const, value, node, path: ['mac'] })),
     ...(vmid === undefined
       ? []
-      : [{ what: 'VM id', rule: 'duplicate-vmid', value: String(vmid), node, path: ['proxmox', 'vmid'] }]),
-    ...(uuid === undefined ? [] : [{ what: 'UUID', rule: 'duplicate-uuid', value: uuid, node, path: ['uuid'] }]),
+      : [{ what: 'VM id', rule: 'duplicate-vmid' as const, value: String(vmid), node, path: ['proxmox', 'vmid'] }]),
+    ...(uuid === undefined
+      ? []
+      : [{ what: 'UUID', rule: 'duplicate-uuid' as const, value: uuid, node, path: ['uuid'] }]),
     ...(serial === undefined
       ? []
-      : [{ what: 'serial number', rule: 'duplicate-serial', value: serial, node, path: ['serial'] }]),
+      : [{ what: 'serial number', rule: 'duplicate-serial' as const, value: serial, node, path: ['serial'] }]),
     ...diskClaims(node),
   ];
 }
@@ -247,8 +255,7 @@ function diskClaims(node: NodeSpec): readonly Claim[] {
   return [
     {
       what: 'disk serial',
-      rule: 'duplicate-disk-serial',
-      severity: 'warning',
+      ...byRule('duplicate-disk-serial'),
       value: serial,
       node,
       path: ['install', 'disk', 'serial'],

@@ -3,9 +3,10 @@ import { BOARD_PROFILES, boardMeantBy, findBoard } from '../../catalog/hardware/
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isBeyondCatalogue } from '../../catalog/versions.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { ImageWants, NodeSpec } from '../model.ts';
-import { findingAt, type LintRule, type LintedCluster, type Problem } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
 
 export const boardRule: LintRule = {
   name: 'a board gets an image that it can boot',
@@ -62,8 +63,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
         message: `the overlay \`${name}\` needs Talos ${board.since} or later, and \`${node}\` is to run ${talos}`,
       },
     image.arch !== 'arm64' && {
-      severity: 'error',
-      rule: 'hardware-arch',
+      ...byRule('hardware-arch'),
       message: `the overlay \`${name}\` is for arm64, and \`${node}\` is ${image.arch}`,
       hint: 'Remove `image.arch`.',
     },
@@ -83,8 +83,7 @@ function optionProblems({ name, options = {} }: Overlay): Found {
   const source = findBoard(name)?.overlay?.image;
   if (source === undefined) return [];
   const warn = (message: string, hint: string): Problem => ({
-    severity: 'warning',
-    rule: 'overlay-option',
+    ...byRule('overlay-option'),
     message,
     hint,
   });
@@ -123,14 +122,12 @@ function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay:
       hint: 'Keep one.',
     },
     image.secureboot && {
-      severity: 'warning',
-      rule: 'board-boot',
+      ...byRule('board-boot'),
       message: `\`${name}\` asks for Secure Boot, and the images of ${overlay.name} are built without it`,
       hint: 'Remove `image.secureboot`.',
     },
     platform !== 'metal' && {
-      severity: 'warning',
-      rule: 'board-boot',
+      ...byRule('board-boot'),
       message: `\`${name}\` has the platform ${platform}, and the images of ${overlay.name} are for metal`,
       hint: 'Write `platform: metal`, or remove the board.',
     },

@@ -1,11 +1,10 @@
 /** How machines boot: media that would run instead of the installed system, and boot policies that cannot work. */
-import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
-import type { BootMedium } from '../../catalog/boot.ts';
+import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK, type BootMedium } from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import type { LintRule, LintedCluster, Problem } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
 
 export const bootRules: readonly LintRule[] = [
   {
@@ -42,7 +41,7 @@ function checkPlainConfig(cluster: LintedCluster, node: NodeSpec): readonly Find
     const path = ['nodes', node.name, 'image', 'kernelArgs'];
     const message = `\`${node.name}\` fetches its machine config from ${url}: the keys of the cluster cross the network unencrypted, and anybody can ask for them`;
     const hint = '`ichor serve config` sends it over TLS, once, and only to that machine.';
-    const problem = { severity: 'warning', rule: 'config-over-http', message, hint, node: node.name } as const;
+    const problem = { ...byRule('config-over-http'), message, hint, node: node.name } as const;
     return [findingAt(cluster, problem, [...path, index], path)];
   });
 }
@@ -68,8 +67,7 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
   return [
     {
       key: 'primary',
-      severity: 'warning',
-      rule: 'boot-through-media',
+      ...byRule('boot-through-media'),
       message: `\`${name}\` boots by ${primary}, and its image is without ${HALT_ARGUMENT}: with the ${what} left first in the boot order every reboot goes through it, and ${skew}`,
       hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the firmware, take the ${what} out once Talos is installed, or leave the argument in.`,
     },
@@ -83,8 +81,7 @@ function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
   return [
     {
       key: 'primary',
-      severity: 'notice',
-      rule: 'usb-behind-disk',
+      ...byRule('usb-behind-disk'),
       message: `\`${name}\` boots by USB. ${USB_BEHIND_DISK}`,
       hint: 'Put the disk first in the firmware. The machine then boots the drive when its disk is empty.',
     },
@@ -98,8 +95,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
   return [
     {
       key: 'persistent',
-      severity: 'error',
-      rule: 'boot-persistent-medium',
+      ...byRule('boot-persistent-medium'),
       message: `\`${name}\` is to boot from the network at every start (\`persistent\`), and ${primary === undefined ? 'how is missing' : `its first boot is by ${primary}`}`,
       hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or leave `persistent` out: an installed machine then boots its disk.',
     },
@@ -113,8 +109,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
     return [
       {
         key: 'media',
-        severity: 'warning',
-        rule: 'boot-media-unused',
+        ...byRule('boot-media-unused'),
         message: `\`boot.media\` of \`${name}\` says what its stick or ISO carries, and it boots by neither`,
         hint: 'Write `primary` or `backup` as usb or iso.',
       },
@@ -123,8 +118,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
   return [
     {
       key: 'media',
-      severity: 'warning',
-      rule: 'boot-media-older',
+      ...byRule('boot-media-older'),
       message: `\`${name}\` boots Talos ${media.talos} and is sent a config for ${talos}: a machine in maintenance judges it by its own version, and refuses documents that came later`,
       hint: `Make the stick again with Talos ${minorOf(talos)} once; patch releases do not matter.`,
     },
@@ -137,31 +131,27 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
   if (boot.primary !== undefined && boot.primary === boot.backup)
     found.push({
       key: 'backup',
-      severity: 'warning',
-      rule: 'boot-backup-same',
+      ...byRule('boot-backup-same'),
       message: `\`${name}\` boots by ${boot.primary}, and by the same when that fails`,
     });
   if (media.includes('redfish') && power?.redfish === undefined)
     found.push({
       key: boot.primary === 'redfish' ? 'primary' : 'backup',
-      severity: 'warning',
-      rule: 'boot-without-bmc',
+      ...byRule('boot-without-bmc'),
       message: `\`${name}\` boots by Redfish, but the address of its BMC is missing`,
       hint: 'Write `power: {redfish: {address: …}}`.',
     });
   if (media.includes('usb') && proxmox !== undefined)
     found.push({
       key: boot.primary === 'usb' ? 'primary' : 'backup',
-      severity: 'warning',
-      rule: 'boot-usb-on-vm',
+      ...byRule('boot-usb-on-vm'),
       message: `\`${name}\` is a virtual machine, which has no USB stick`,
       hint: 'Write iso.',
     });
   if (boot.server === undefined && media.some((medium) => NETWORK.includes(medium)))
     found.push({
       key: 'primary',
-      severity: 'notice',
-      rule: 'boot-without-server',
+      ...byRule('boot-without-server'),
       message: `\`${name}\` boots from the network, but the server is missing`,
       hint: 'Write `boot: {server: "http://…"}`, or give it to `ichor export netboot --server`.',
     });

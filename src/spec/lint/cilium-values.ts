@@ -1,5 +1,6 @@
 /** Values of Cilium's chart that contradict the cluster, Talos or each other. Names and defaults are those of the charts 1.17 to 1.20. */
 import type { Fields } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/words.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
@@ -41,8 +42,7 @@ function missingKinds({ values, kubernetes }: ValuesScene): Found {
   const [value] = names;
   return [
     value !== undefined && {
-      severity: 'warning',
-      rule: 'cni-needs-crds',
+      ...byRule('cni-needs-crds'),
       value,
       message: `the install fails in a new or rebuilt cluster, which lacks the CRDs for ${names.map((name) => `\`${name}\``).join(', ')}`,
       hint: "Remove these values, or add the CRDs to Talos' `extraManifests`.",
@@ -91,8 +91,7 @@ function apiAddress({ cluster, kubernetes, values }: ValuesScene): Found {
     isDirect &&
       planes.length > 1 &&
       kubernetes.kubePrism && {
-        severity: 'warning',
-        rule: 'cilium-api-address',
+        ...byRule('cilium-api-address'),
         value: 'k8sServiceHost',
         message: `\`k8sServiceHost\` is ${risk}`,
         hint,

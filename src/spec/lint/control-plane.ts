@@ -62,7 +62,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   const severity = compareVersions(node.talos, '1.14.0') <= 0 ? 'error' : 'warning';
   const without = (kind: string, problem: Pick<Problem, 'severity' | 'message'>): Finding => {
     const hint = `Do not delete ${kind}: its default is what a cluster without further settings needs.`;
-    const finding = { ...problem, rule: 'api-server-access', hint, node: node.name };
+    const finding = { ...problem, rule: 'api-server-access' as const, hint, node: node.name };
     const where = documentPlace(cluster, node, { kind }, [['kind']]);
     return where === undefined ? findingAt(cluster, finding, ['nodes', node.name]) : { ...finding, where };
   };

@@ -14,7 +14,7 @@ export const diskKeyRule: ConfigRule = {
       return (config?.host.encrypted ?? []).flatMap((volume) =>
         problemsOf(node, volume, config?.links ?? []).map((problem): Finding => {
           const { kind, name } = volume;
-          const finding = { ...problem, rule: 'disk-key', node: node.name };
+          const finding = { ...problem, rule: 'disk-key' as const, node: node.name };
           const where = kind && documentPlace(cluster, node, { kind, name }, [['encryption']]);
           if (where) return { ...finding, where };
           const own = ['nodes', node.name];

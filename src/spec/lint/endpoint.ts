@@ -1,12 +1,18 @@
 /** The Kubernetes endpoint and the VIP: something must answer there, also when the tailnet is down. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { canonicalIp, isInside, parseIp } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes, wantedIp } from '../model.ts';
+import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { hasKubeVip } from '../vip.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+} from './rule.ts';
 
 export const endpointConfigRules: readonly ConfigRule[] = [
   { name: 'the endpoint is a VIP, a control plane, or declared as outside', check: checkHost },
@@ -58,11 +64,11 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
     severity: isOwn ? 'error' : 'warning',
     ...(hasPort
       ? {
-          rule: 'endpoint-port',
+          rule: 'endpoint-port' as const,
           message: `\`endpoint\` has the port ${port}, and the API servers listen on ${listening}: no node would find one`,
         }
       : {
-          rule: 'endpoint-without-port',
+          rule: 'endpoint-without-port' as const,
           message: `\`endpoint\` ${url} has no port: clients would use 443, the Kubernetes API listens on ${listening}`,
         }),
     hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}. In a running cluster a new URL invalidates the service account tokens of all pods; \`ichor plan\` then says how to keep the old issuer.`,
@@ -107,8 +113,7 @@ function checkSame(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const used = cluster.configOf(node)?.kubernetes.endpoint;
   if (used === undefined || placeText(used) === placeText(url)) return [];
   const problem = {
-    severity: 'warning',
-    rule: 'endpoint-differs',
+    ...byRule('endpoint-differs'),
     message: `\`${node.name}\` uses the endpoint ${used}, and this file names ${url}, which Ichor and kubeconfigs use`,
     hint: 'Write the common one as `endpoint`, and remove the patch. If the machine uses another one on purpose, ignore this.',
     node: node.name,
@@ -131,8 +136,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
     const [vip] = vips;
     if (tunnel === undefined || vip === undefined) return [];
     const problem = {
-      severity: 'error',
-      rule: 'vip-without-layer-2',
+      ...byRule('vip-without-layer-2'),
       message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
       hint: 'Put it on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
       node: node.name,
@@ -164,8 +168,7 @@ function checkVip(cluster: LintedCluster): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'error',
-        rule: 'vip-without-control-planes',
+        ...byRule('vip-without-control-planes'),
         message: `\`network.vip\` ${vip} cannot work: there is no control plane`,
         hint: 'The VIP is owned by the control plane that etcd elects.',
       },
@@ -185,8 +188,7 @@ function checkTailnet(cluster: LintedCluster): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'warning',
-        rule: 'endpoint-on-tailnet',
+        ...byRule('endpoint-on-tailnet'),
         message,
         hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for people.',
       },

@@ -4,6 +4,7 @@ import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { checkOptions } from '../../catalog/features/options.ts';
 import { nearest } from '../../catalog/nearest.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, Feature, NodeSpec } from '../model.ts';
 import { featureBefore, featuresOf, installedFeatures } from '../node-features.ts';
@@ -40,8 +41,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
         findingAt(
           cluster,
           {
-            severity: 'error',
-            rule: 'unknown-feature',
+            ...byRule('unknown-feature'),
             message: `the catalogue knows no feature \`${feature.name}\``,
             hint,
           },
@@ -68,7 +68,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     if (after === undefined) return [];
     if (isCircle(cluster.features, feature)) {
       const message = `feature \`${feature.name}\` waits for itself, by way of \`${String(after)}\``;
-      return [placed(cluster, feature, { severity: 'error', rule: 'feature-order', message, option: 'after' })];
+      return [placed(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
     const without = cluster.nodes.filter(
@@ -83,8 +83,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume, nor is it a feature`;
     return [
       placed(cluster, feature, {
-        severity: 'error',
-        rule: 'feature-order',
+        ...byRule('feature-order'),
         message,
         ...(guess === undefined || guess === after ? {} : { hint: `Did you mean \`${guess}\`?` }),
         option: 'after',
@@ -130,8 +129,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
     if (feature === undefined || unused.length === 0) return [];
     return [
       placed(cluster, feature, {
-        severity: 'error',
-        rule: 'feature-install',
+        ...byRule('feature-install'),
         message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing of a version' : 'no chart'} is installed`,
         hint: hasChart ? 'Leave it out.' : 'Leave it out, or name a chart: `chart: …`.',
         option: 'install',
@@ -153,8 +151,7 @@ function checkContainerd(cluster: LintedCluster): readonly Finding[] {
         const where = document.place(['machine', 'files', index]);
         return [
           {
-            severity: 'error',
-            rule: 'cri-reserved',
+            ...byRule('cri-reserved'),
             message: `a patch of \`${node.name}\` writes ${CONTAINERD_PART}, which feature \`${writers.join('`, `')}\` writes as well: with two entries for it the node does not come up`,
             hint: 'Leave one of them out.',
             node: node.name,
@@ -177,8 +174,7 @@ function checkParts(cluster: LintedCluster): readonly Finding[] {
       const hint =
         'Write `io.containerd.cri.v1.runtime` (containerd, runtimes) and `io.containerd.cri.v1.images` (images, snapshotter).';
       found.set(JSON.stringify(place), {
-        severity: 'warning',
-        rule: 'cri-fragment',
+        ...byRule('cri-fragment'),
         message,
         hint,
         ...(place && { where: place }),

@@ -3,6 +3,7 @@
  * cluster breaks days later.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { FirewallRule } from '../../talos/effective/firewall.ts';
 import type { Finding } from '../finding.ts';
@@ -82,8 +83,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
         ? documentPlace(cluster, node, { kind: 'NetworkDefaultActionConfig' }, [['ingress']])
         : documentPlace(cluster, node, { kind: 'NetworkRuleConfig', name: rule.name }, [['ingress']]);
     return {
-      severity: 'warning',
-      rule: 'firewall-closes-port',
+      ...byRule('firewall-closes-port'),
       message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${without}`,
       hint: 'Open it with a NetworkRuleConfig. Connections that are open stay, so the fault shows only later.',
       node: node.name,
@@ -115,8 +115,7 @@ function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: Effect
     .map(({ name, protocol }) => {
       const where = documentPlace(cluster, node, { kind: 'NetworkRuleConfig', name }, [['portSelector']]);
       return {
-        severity: 'warning',
-        rule: 'firewall-drops-answers',
+        ...byRule('firewall-drops-answers'),
         message: `the firewall rule ${name} of \`${node.name}\` covers the ports of its own connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} the answers of ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not name`,
         hint: `Leave ${EPHEMERAL.low}-${EPHEMERAL.high} out of it, or block by default (NetworkDefaultActionConfig): then answers always pass.`,
         node: node.name,

@@ -1,13 +1,12 @@
 /** Default routes: a node with only static addresses has the one of its config, and the kernel refuses a gateway that its link does not reach. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, parseIp, canonicalIp, isLinkLocal } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { wantedIp } from '../model.ts';
+import { canonicalIp, isInside, isLinkLocal, parseIp } from '../ip.ts';
+import { wantedIp, type NodeSpec } from '../model.ts';
 import { hasPlatformNetwork, linkPlace } from './node-network.ts';
-import type { ConfigRule, ConfiguredCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const gatewayRules: readonly ConfigRule[] = [
   { name: 'every node has a default route', check: checkGateway },
@@ -65,8 +64,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'warning',
-        rule: 'no-default-route',
+        ...byRule('no-default-route'),
         message: `${who} a static address and no gateway: without a default route a node reaches its own network only, and pulls its installer and images from nowhere else`,
         hint: 'Write `network: {gateway: …}`, or `gateway` at the node. If all images come from your own network, this is as it should be.',
         node: first.name,

@@ -1,4 +1,5 @@
 /** Compares the GitOps tool with the cluster that it is to run in. Warnings: a tool that runs already may have been fitted to it in Git. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { mapAt, valueAt } from '../../talos/effective/words.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
@@ -14,9 +15,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const [key, tool] = flux === undefined ? ['argocd', 'Argo CD'] : ['flux', 'Flux'];
   const findings: Finding[] = [];
   const warn = (message: string, hint: string): void =>
-    void findings.push(
-      findingAt(cluster, { severity: 'warning', rule: 'gitops-cluster', message, hint }, ['gitops', key]),
-    );
+    void findings.push(findingAt(cluster, { ...byRule('gitops-cluster'), message, hint }, ['gitops', key]));
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   const { domain } = kubernetes ?? cluster.network;

@@ -1,5 +1,6 @@
 /** The GitOps tool that Ichor installs. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { FLUX_OLDEST_KUBERNETES, gitOpsOf, OLDER_FLUX, type RepositoryWants } from '../gitops.ts';
 import type { Cluster } from '../model.ts';
@@ -20,7 +21,7 @@ function checkTools(cluster: Cluster): readonly Finding[] {
   if (argocd === undefined || flux === undefined) return [];
   const message = '`gitops` names both Argo CD and Flux, and Ichor installs only one tool';
   const hint = 'Leave one out. The other one can install it from Git.';
-  return [findingAt(cluster, { severity: 'error', rule: 'gitops-tools', message, hint }, ['gitops'])];
+  return [findingAt(cluster, { ...byRule('gitops-tools'), message, hint }, ['gitops'])];
 }
 
 /** Over a CNI without a Helm release Flux installs; when that fails and there are retries, it uninstalls in between, and the pod network is gone. */
@@ -32,7 +33,7 @@ function checkSeededCni(cluster: Cluster): readonly Finding[] {
     'a HelmRelease of this CNI in Git would install over its manifests, and Flux removes the CNI when that fails and `install.remediation.retries` is set';
   const hint =
     'If Git has one: write `install: {strategy: {name: RetryOnFailure}}` into it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux goes on with.';
-  return [findingAt(cluster, { severity: 'warning', rule: 'flux-removes-cni', message, hint }, ['network', 'cni'])];
+  return [findingAt(cluster, { ...byRule('flux-removes-cni'), message, hint }, ['network', 'cni'])];
 }
 
 function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
@@ -42,7 +43,7 @@ function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   if (key === undefined) return [];
   const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the chart of Argo CD, and \`manifests\` are installed in its place`;
   const hint = 'Leave one out. To change what the manifests say, change them.';
-  return [findingAt(cluster, { severity: 'error', rule: 'gitops-values', message, hint }, ['gitops', 'argocd', key])];
+  return [findingAt(cluster, { ...byRule('gitops-values'), message, hint }, ['gitops', 'argocd', key])];
 }
 
 function checkFluxVersion(cluster: Cluster): readonly Finding[] {
@@ -55,7 +56,7 @@ function checkFluxVersion(cluster: Cluster): readonly Finding[] {
     fitting === undefined
       ? 'Upgrade Kubernetes first.'
       : `Write the newest version that fits: \`gitops: {flux: {version: "${fitting.version}"}}\`.`;
-  return [findingAt(cluster, { severity: 'error', rule: 'flux-version', message, hint }, ['gitops', 'flux'])];
+  return [findingAt(cluster, { ...byRule('flux-version'), message, hint }, ['gitops', 'flux'])];
 }
 
 function checkFluxRepository(cluster: Cluster): readonly Finding[] {
@@ -70,8 +71,7 @@ function checkFluxRepository(cluster: Cluster): readonly Finding[] {
 function fluxAddress(repo: string): Problem {
   const [, host, path] = /^([\w.-]+@[\w.-]+):\/?([\w.~/-]+)$/.exec(repo) ?? [];
   return {
-    severity: 'error',
-    rule: 'flux-repository',
+    ...byRule('flux-repository'),
     message: 'Flux takes only a `repo` that begins with https://, http:// or ssh://',
     hint: `Write \`repo: ${host === undefined ? 'https://HOST/PATH' : `ssh://${host}/${path ?? ''}`}\`.`,
   };
@@ -81,8 +81,7 @@ function fluxAddress(repo: string): Problem {
 function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): readonly Problem[] {
   const { username, password, sshKey, knownHosts } = credentials;
   const lacks = (message: string, hint: string): Problem => ({
-    severity: 'error',
-    rule: 'flux-credentials',
+    ...byRule('flux-credentials'),
     message,
     hint,
   });
@@ -121,11 +120,7 @@ function checkArgoCdHost(cluster: Cluster): readonly Finding[] {
   const [, host] = /^(?:ssh:\/\/(?:[^@/]+@)?|[\w.-]+@)([\w.-]+)/.exec(repo) ?? [];
   if (host === undefined || PUBLIC_HOSTS.test(host)) return [];
   const warn = (message: string, hint: string): readonly Finding[] => [
-    findingAt(cluster, { severity: 'warning', rule: 'argocd-known-hosts', message, hint }, [
-      'gitops',
-      'argocd',
-      'repo',
-    ]),
+    findingAt(cluster, { ...byRule('argocd-known-hosts'), message, hint }, ['gitops', 'argocd', 'repo']),
   ];
   if (manifests !== undefined)
     return credentials.knownHosts === undefined

@@ -1,4 +1,5 @@
 /** Ichor finds a node's Kubernetes Node and etcd member by its name, so the rendered host name must agree with the file. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster } from './rule.ts';
@@ -17,8 +18,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (node.hasUnmanagedHostname === true && twin === undefined) return [];
   const clash = twin === undefined ? "the node's name in `nodes:` is its host name" : `\`${twin.name}\` has it too`;
   const problem = {
-    severity: 'error',
-    rule: 'hostname-in-patch',
+    ...byRule('hostname-in-patch'),
     message: `a patch of \`${node.name}\` sets the host name ${JSON.stringify(name)}, but ${clash}`,
     hint: 'Leave it out, or rename the node.',
     node: node.name,

@@ -7,15 +7,14 @@ import { findHardware } from '../../catalog/hardware/hardware.ts';
 import type { HardwareProfile, KernelModule } from '../../catalog/hardware/profile.ts';
 import { lintKernelArgs } from '../../catalog/kernel-args/kernel-args.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isVirtual } from '../is-virtual.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
+import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
 import { featureImage, featuresOf } from '../node-features.ts';
-import type { PatchDocument } from '../patch-facts.ts';
-import { listAt, textsAt, valueAt } from '../patch-facts.ts';
+import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const imageRules: readonly LintRule[] = [
   {
@@ -62,8 +61,7 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       .filter((name) => name.includes('@'))
       .map((name) =>
         at({
-          severity: 'error',
-          rule: 'extension-pin',
+          ...byRule('extension-pin'),
           message: `\`${name}\` is not a pin of an extension`,
           hint: 'Write NAME@sha256: and the 64 hexadecimal digits of the digest.',
         }),
@@ -71,7 +69,7 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (digests === undefined) return [];
   const message = `the digest of ${Object.keys(digests).join(', ')} is not verified: \`${node.name}\` has an installer of its own`;
   const hint = 'Pin that installer instead: `installer: IMAGE:TAG@sha256:…`.';
-  return [at({ severity: 'warning', rule: 'extension-pin-unverified', message, hint })];
+  return [at({ ...byRule('extension-pin-unverified'), message, hint })];
 }
 
 function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
@@ -144,8 +142,7 @@ function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
           const where = document.place(['name']);
           return [
             {
-              severity: 'warning',
-              rule: 'service-config-without-extension',
+              ...byRule('service-config-without-extension'),
               message: `ExtensionServiceConfig ${name}: no extension of ${isOwn ? `\`${node.name}\`` : 'any node'} has that service, so it does nothing`,
               hint: `Add the extension to \`image: {extensions: […]}\`${findFeature(name).kind === 'exact' ? `, or write it as a feature: \`features: {${name}: …}\`` : ''}.`,
               ...(isOwn ? { node: node.name } : {}),

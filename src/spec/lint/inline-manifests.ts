@@ -1,10 +1,11 @@
 /** Talos takes a config with an inline manifest that it cannot read, and only logs that it makes no objects of it. */
+import { byRule } from '../../reference/rules/rules.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import { type ConfigRule, type ConfiguredCluster, isRendered } from './rule.ts';
+import { isRendered, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const inlineManifestRule: ConfigRule = {
   name: 'inline manifests are YAML',
@@ -23,8 +24,7 @@ function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: Pat
     if (!isRendered(cluster, node, text.split('${')[0] ?? text)) return [];
     const where = document.place(path);
     return {
-      severity: 'error',
-      rule: 'manifest-not-yaml',
+      ...byRule('manifest-not-yaml'),
       message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would make none of its objects`,
       hint: 'Look for an open bracket or quote, and for wrong indentation.',
       node: node.name,

@@ -1,16 +1,23 @@
 /** Where Talos is installed to, and what no longer belongs into `machine.install`. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { InstallTarget } from '../../talos/effective/storage.ts';
-import { isVirtual } from '../is-virtual.ts';
 import type { Finding } from '../finding.ts';
+import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
-import type { PatchDocument } from '../patch-facts.ts';
-import { listAt, valueAt } from '../patch-facts.ts';
+import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { overlayOf } from './boards.ts';
 import { contentLinkIn, isNvmeOnly, kernelNameIn, neverMatches, type DiskChoice } from './disk-choice.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster, Problem } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+  type Problem,
+} from './rule.ts';
 import { lacksNvme } from './virtual-machine.ts';
 
 export const installConfigRules: readonly ConfigRule[] = [
@@ -35,7 +42,7 @@ function checkExpression(cluster: LintedCluster, node: NodeSpec): readonly Findi
   if (!isUnknownExpression(node)) return [];
   const message = `\`${node.name}\` chooses its install disk by an expression, which needs Talos 1.14 or later; the node runs ${node.talos}`;
   const hint = 'Use serial, wwid, model, type, size or busPath.';
-  const problem = { severity: 'error', rule: 'install-disk-expression', message, hint, node: node.name } as const;
+  const problem = { ...byRule('install-disk-expression'), message, hint, node: node.name } as const;
   return [findingAt(cluster, problem, ...specPaths(node))];
 }
 
@@ -97,8 +104,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   const link = contentLinkIn(choice);
   if (link !== undefined) {
     return {
-      severity: 'warning',
-      rule: 'install-disk-by-label',
+      ...byRule('install-disk-by-label'),
       message: `\`${node.name}\` finds its install disk by what is on it (${link}): the install itself wipes that, and the next one finds no disk`,
       hint: 'Choose the disk by serial, WWID or another fact of the hardware.',
     };
@@ -106,8 +112,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   const never = neverMatches(choice);
   if (never !== undefined) {
     return {
-      severity: 'error',
-      rule: 'install-disk-never',
+      ...byRule('install-disk-never'),
       message: `the install disk of \`${node.name}\` is chosen by an expression that no disk matches: ${never.why}. The machine would stay in maintenance without an error message`,
       hint: never.hint,
     };
@@ -115,15 +120,13 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   const isOfficial = (node.image.installer ?? node.image.factory) === undefined;
   if (overlayOf(node)?.name === 'rpi_5' && isOfficial && isNvmeOnly(choice))
     return {
-      severity: 'warning',
-      rule: 'board-boot',
+      ...byRule('board-boot'),
       message: `\`${node.name}\` would install to an NVMe disk, and the official overlay of the Raspberry Pi 5 is reported not to boot from one`,
       hint: 'Install to the SD card and put `volumes.EPHEMERAL` on the NVMe disk, or name a community build as `image.installer`.',
     };
   if (lacksNvme(cluster, node) && isNvmeOnly(choice))
     return {
-      severity: 'warning',
-      rule: 'install-disk-on-vm',
+      ...byRule('install-disk-on-vm'),
       message: `\`${node.name}\` is a virtual machine on Proxmox VE and would install to an NVMe disk. It has one only if the host passes one through; without, it stays in maintenance`,
       hint: 'Write `install: {disk: virtio}`.',
     };
@@ -133,8 +136,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   if (device === undefined || ((node.platform !== 'metal' || isVirtual(node)) && node.proxmox?.hasMoreDisks !== true))
     return undefined;
   return {
-    severity: 'warning',
-    rule: 'install-disk-by-name',
+    ...byRule('install-disk-by-name'),
     message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without it stays in maintenance without an error message`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
@@ -183,8 +185,7 @@ function extensions(node: NodeSpec, document: PatchDocument): readonly Finding[]
   const message = '`machine.install.extensions` is deprecated and ignored by installers of the Image Factory';
   return [
     {
-      severity: 'warning',
-      rule: 'install-extensions-ignored',
+      ...byRule('install-extensions-ignored'),
       message,
       hint: 'Name them under `hardware`, `features` or `image: {extensions: […]}`.',
       node: node.name,
@@ -200,8 +201,7 @@ function extensionFiles(node: NodeSpec, document: PatchDocument): readonly Findi
     const where = document.place(['machine', 'files', index]);
     return [
       {
-        severity: 'warning',
-        rule: 'file-without-effect',
+        ...byRule('file-without-effect'),
         message: `the file ${path} does nothing: Talos reads no list of extensions from disk`,
         hint: 'Name them under `hardware` or `image: {extensions: […]}`.',
         node: node.name,

@@ -1,9 +1,9 @@
 /** The installer that the config of a machine ends up with: a later patch may have mended an earlier one. */
 import { releaseOfBuild } from '../../catalog/builds.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
-import { findingIn } from './rule.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const installerRules: readonly ConfigRule[] = [
   {
@@ -36,8 +36,7 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   // Another builder may tag as it likes. Sidero's registries have only the tags of releases.
   if (!OFFICIAL.test(image) && (release === undefined || release === releaseOfBuild(node.talos))) return undefined;
   return {
-    severity: 'error',
-    rule: 'installer-tag-differs',
+    ...byRule('installer-tag-differs'),
     message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but its Talos version is ${node.talos}: an upgrade would install ${tag}`,
     hint: `Keep tag and version equal, or ${inPlaceOf(image)}.`,
   };

@@ -1,4 +1,5 @@
 /** IPv6-only and dual-stack nodes: Talos' defaults assume IPv4, and address filters easily leave out a family. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
@@ -54,8 +55,7 @@ function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
   const subject = `\`${node.name}\` has only IPv6`;
   return [
     lacksResolver && {
-      severity: 'warning',
-      rule: 'ipv6-only-servers',
+      ...byRule('ipv6-only-servers'),
       key: ['network', 'nameservers'],
       config: [['machine', 'network', 'nameservers'], ['nameservers']],
       message: `${subject}, and cannot reach ${nameservers.length === 0 ? "Talos' default name servers 1.1.1.1 and 8.8.8.8" : `its name servers ${nameservers.join(', ')}`}`,
@@ -64,8 +64,7 @@ function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
     host.asksTimeServers &&
       timeservers.length > 0 &&
       timeservers.every((server) => parseIp(server)?.kind() === 'ipv4') && {
-        severity: 'warning',
-        rule: 'ipv6-only-servers',
+        ...byRule('ipv6-only-servers'),
         key: ['network', 'timeservers'],
         config: [
           ['machine', 'time', 'servers'],
@@ -75,8 +74,7 @@ function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
         hint: 'Name a time server that has IPv6.',
       },
     !registries.mirrors.some(({ registry }) => registry === 'ghcr.io' || registry === '*') && {
-      severity: 'notice',
-      rule: 'ipv6-only-registry',
+      ...byRule('ipv6-only-registry'),
       message: `${subject}, and pulls its kubelet from ghcr.io, which is reported to have only IPv4`,
       hint: 'Use NAT64 with DNS64, a proxy, or a registry mirror.',
     },
@@ -140,8 +138,7 @@ function emptyFilters({ node, config, addresses, mayGetIpv4 }: Addressing): Foun
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
     return (
       !addresses.some((ip) => passes(ip, subnets)) && {
-        severity: 'warning',
-        rule: 'no-address-selected',
+        ...byRule('no-address-selected'),
         config: paths,
         message: `no address of \`${node.name}\` in the file matches ${subnets.join(', ')}: ${user} does not start until the node has one`,
         hint: `Add the subnet of ${addresses[0]}.`,

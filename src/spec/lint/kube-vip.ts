@@ -1,5 +1,6 @@
 /** kube-vip in place of Talos' own VIP: it needs an address, a link with layer 2, and every control plane. */
 import { plural } from '../../base/plural.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { canonicalIp, passes } from '../ip.ts';
 import { controlPlanes } from '../model.ts';
@@ -30,7 +31,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
   const problem = (message: string, hint: string, option?: string): Finding =>
     findingAt(
       cluster,
-      { severity: 'error', rule: 'kube-vip', message, hint },
+      { ...byRule('kube-vip'), message, hint },
       ...(option === undefined ? [] : [['features', 'kube-vip', option]]),
       ['features', 'kube-vip'],
     );
@@ -74,8 +75,7 @@ function checkBoth(cluster: ConfiguredCluster): readonly Finding[] {
   return controlPlanes(cluster).flatMap((node) => {
     if (cluster.configOf(node)?.vips.map(canonicalIp).includes(vip) !== true) return [];
     const problem = {
-      severity: 'error',
-      rule: 'vip-both',
+      ...byRule('vip-both'),
       message: `the config of \`${node.name}\` has ${vip} as a VIP of Talos, and kube-vip announces it too: two nodes would answer at one address`,
       hint: 'Leave out the `vip` of that link or the Layer2VIPConfig; or leave out the feature `kube-vip`.',
       node: node.name,
@@ -111,8 +111,7 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     ];
     if (open.length === 0) return [];
     const problem = {
-      severity: 'error',
-      rule: 'kube-vip',
+      ...byRule('kube-vip'),
       message: `\`${node.name}\` would take the VIP ${vip} for its own address while kube-vip has it there: ${open.join(' and ')} ${plural(open.length, 'lets', 'let')} it in`,
       hint: `Write "!${vip}" as the last entry there: Talos does not know that kube-vip shares this address.`,
       node: node.name,

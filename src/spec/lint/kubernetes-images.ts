@@ -1,10 +1,10 @@
 /** Pinned images of Kubernetes: a running Talos reads the version from their tag, and refuses a config without a good one. */
-import { tryParseVersion, compareVersions } from '../../catalog/version.ts';
+import { compareVersions, tryParseVersion } from '../../catalog/version.ts';
 import { lintKubernetes } from '../../catalog/versions.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
-import { documentPlace, findingIn } from './rule.ts';
+import { documentPlace, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const kubernetesImageRule: ConfigRule = {
   name: 'pinned images of Kubernetes have a tag that Talos takes',
@@ -73,8 +73,7 @@ function problemOf(node: NodeSpec, whose: string, image: string): Problem | unde
     };
   if (compareVersions(version, node.kubernetes) === 0) return undefined;
   return {
-    severity: 'warning',
-    rule: 'kubernetes-image-differs',
+    ...byRule('kubernetes-image-differs'),
     message: `the image of ${whose} is v${tag}, and \`kubernetes\` says ${node.kubernetes}: the image is what runs`,
     hint,
   };

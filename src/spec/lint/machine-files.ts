@@ -1,9 +1,10 @@
 /** Files that patches write on machines (`machine.files`): with one that Talos does not take, the boot of the machine fails each time. */
 import type { SourcePosition } from '../../base/errors.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
-import type { Problem, ConfigRule, ConfiguredCluster } from './rule.ts';
+import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
 
 export const machineFileRules: readonly ConfigRule[] = [
   { name: 'no path is repeated in machine.files', check: (cluster) => onEachNode(cluster, checkTwice) },
@@ -86,8 +87,7 @@ function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | 
   if (typeof op === 'string' && OPERATIONS.includes(op)) return undefined;
   const what = op === undefined ? 'names no `op`' : `has the \`op\` ${JSON.stringify(op)}`;
   return {
-    severity: 'error',
-    rule: 'file-operation',
+    ...byRule('file-operation'),
     message: `the file ${path} of \`${node.name}\` ${what}: Talos knows ${OPERATIONS.join(', ')}, and with anything else the boot fails, again and again`,
     hint: 'Write `op: create`.',
   };
@@ -97,8 +97,7 @@ function placeProblem(node: NodeSpec, path: string, op: unknown): Problem | unde
   const isTaken = /^\/*(var|etc\/kubernetes\/manifests)\//.test(path) || path === CONTAINERD_PART;
   if (op !== 'create' || isTaken) return undefined;
   return {
-    severity: 'error',
-    rule: 'file-outside-var',
+    ...byRule('file-outside-var'),
     message: `the file ${path} of \`${node.name}\` cannot be created: Talos makes new files under /var only, and its boot fails, again and again`,
     hint: 'Put it under /var. `op: overwrite` replaces a file that Talos has there.',
   };
@@ -107,8 +106,7 @@ function placeProblem(node: NodeSpec, path: string, op: unknown): Problem | unde
 function containerdProblem(node: NodeSpec, path: string): Problem | undefined {
   if (!WHOLE_CONTAINERD.includes(path)) return undefined;
   return {
-    severity: 'warning',
-    rule: 'cri-config-replaced',
+    ...byRule('cri-config-replaced'),
     message: `a patch of \`${node.name}\` replaces containerd's whole configuration, ${path}: it stays the same when a later Talos brings another one, and containerd may then not start`,
     hint: `Write only the differences, into ${CONTAINERD_PART}.`,
   };

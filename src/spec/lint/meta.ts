@@ -1,5 +1,6 @@
 /** META values of boot media. Talos drops a whole network document for one wrong value, and then nothing answers to say so. */
 import { messageOf } from '../../base/errors.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { lintPlatformNetwork } from '../../talos/meta/lint.ts';
 import { parsePlatformNetwork, readPlatformNetwork } from '../../talos/meta/platform-network.ts';
 import { checkedValue } from '../../talos/meta/transport.ts';
@@ -42,15 +43,14 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
 }
 
 function invalid(message: string, hint: string): Problem {
-  return { severity: 'error', rule: 'meta-invalid', message, hint };
+  return { ...byRule('meta-invalid'), message, hint };
 }
 
 function networkProblems({ platform, image, address }: NodeSpec, text: string): readonly Problem[] {
   if (platform !== 'metal')
     return [
       {
-        severity: 'error',
-        rule: 'meta-platform',
+        ...byRule('meta-platform'),
         message: `Talos reads META key 10 only on the platform metal, not on ${platform}`,
         hint: 'Remove it. A `nocloud` VM on Proxmox gets its address from the cloud-init drive.',
       },
@@ -58,14 +58,12 @@ function networkProblems({ platform, image, address }: NodeSpec, text: string): 
   const network = parsePlatformNetwork(text);
   const addresses = metaAddresses(network);
   const found: Problem[] = readPlatformNetwork(text).unknown.map((path) => ({
-    severity: 'warning',
-    rule: 'meta-unknown-key',
+    ...byRule('meta-unknown-key'),
     message: `Talos ignores \`${path}\` in META key 10`,
   }));
   if (address.kind !== 'dhcp' && addresses.length > 0 && !addresses.includes(address.ip))
     found.push({
-      severity: 'warning',
-      rule: 'meta-other-address',
+      ...byRule('meta-other-address'),
       message: `META key 10 has the address ${addresses.join(', ')} and the node ${address.ip}: it will keep both`,
       hint: 'Write the same address, or use `image: { staticAddress: true }`.',
     });

@@ -2,22 +2,20 @@
 import { textsOption } from '../../catalog/features/options.ts';
 import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes } from '../model.ts';
+import { controlPlanes, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
-import type { PatchDocument } from '../patch-facts.ts';
-import { listAt, textsAt, valueAt } from '../patch-facts.ts';
+import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
 import { hasPlatformNetwork, linkPlace } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
-import type { ConfigRule, ConfiguredCluster, LintedCluster } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import { findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
 
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
@@ -67,8 +65,7 @@ function checkStaticBesideDhcp(
     const fixed = link.addresses.filter((address) => !address.includes(':') && !address.startsWith('169.254.'));
     if (!link.leases.includes('ipv4') || fixed.length === 0) return [];
     return atLink(cluster, node, link, {
-      severity: 'warning',
-      rule: 'static-beside-dhcp',
+      ...byRule('static-beside-dhcp'),
       message: `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
       hint: 'Set `dhcp: false` there, or leave the static address out.',
     });
@@ -81,8 +78,7 @@ function checkStaticBesideDhcp(
     findingAt(
       cluster,
       {
-        severity: 'warning',
-        rule: 'static-beside-dhcp',
+        ...byRule('static-beside-dhcp'),
         message,
         hint: 'Give the address as `address:`; that switches DHCP off on its link.',
         node: node.name,
@@ -194,8 +190,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
       const message = `link ${name} of \`${node.name}\` will most likely not exist: Talos names links by their place in the hardware (eno1, enp3s0)`;
       return [
         atLink(cluster, node, link, {
-          severity: 'warning',
-          rule: 'link-name-unlikely',
+          ...byRule('link-name-unlikely'),
           message,
           hint: 'Choose it by `mac`, or add the kernel argument net.ifnames=0.',
         }),
@@ -205,8 +200,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
     const message = `link ${name} of \`${node.name}\` is chosen by its name: another card or disk in the machine renames it, and the node comes up without an address`;
     return [
       atLink(cluster, node, link, {
-        severity: 'warning',
-        rule: 'link-pinned-by-name',
+        ...byRule('link-pinned-by-name'),
         message,
         hint: 'Choose it by `mac`, or by a selector such as {physical: true}.',
       }),
@@ -279,8 +273,7 @@ function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Findi
         const message = `${who} of \`${node.name}\` is to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is good`;
         found.push({
           // Clusters run so; they stop when the tailnet does.
-          severity: 'warning',
-          rule: 'depends-on-extension',
+          ...byRule('depends-on-extension'),
           message,
           hint: `Use the LAN${subnet === undefined ? '' : ` ${subnet}`}.`,
           node: node.name,
@@ -362,7 +355,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   return [
     findingIn(
       cluster,
-      { severity: 'warning', rule: 'kubeprism-off', message, hint },
+      { ...byRule('kubeprism-off'), message, hint },
       { node: plane, config: [['machine', 'features', 'kubePrism']], spec: [['network', 'kubePrism']] },
     ),
   ];

@@ -1,5 +1,6 @@
 /** Keys that another key leaves without an effect. The file runs, but an edit of such a key would change nothing. */
 import { findFeature } from '../../catalog/features/features.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Cluster, NodeSpec } from '../model.ts';
@@ -27,7 +28,7 @@ function told(cluster: Cluster, under: Path, idle: readonly Idle[], node?: strin
       .filter((path) => cluster.originOf([...under, ...path]) !== undefined)
       .map((path) => {
         const message = `\`${path.join('.')}\` has no effect${node === undefined ? '' : ` on \`${node}\``}: ${why}`;
-        const problem = { severity: 'warning', rule: 'no-effect', message, hint: 'Leave it out.' } as const;
+        const problem = { ...byRule('no-effect'), message, hint: 'Leave it out.' } as const;
         return findingAt(cluster, { ...problem, ...(node !== undefined && { node }) }, [...under, ...path]);
       }),
   );

@@ -2,6 +2,7 @@
 import { plural } from '../../base/plural.ts';
 import { installWants } from '../../catalog/features/addon.ts';
 import { findFeature } from '../../catalog/features/features.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster } from '../model.ts';
 import { findingAt, type LintRule } from './rule.ts';
@@ -19,5 +20,5 @@ function checkFeatures(cluster: Cluster): readonly Finding[] {
   });
   if (names.length === 0) return [];
   const message = `\`features\` is acted on in part: image and machine config have them; what ${names.join(', ')} ${plural(names.length, 'needs', 'need')} besides is not installed (\`ichor explain ${names[0]}\` says what)`;
-  return [findingAt(cluster, { severity: 'warning', rule: 'not-acted-on', message }, ['features'])];
+  return [findingAt(cluster, { ...byRule('not-acted-on'), message }, ['features'])];
 }

@@ -1,4 +1,5 @@
 /** An imported file keeps the network of its nodes in patches. There an edit of `address` or `gateway` alone would change nothing. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
@@ -42,7 +43,7 @@ function ofMtu(cluster: LintedCluster, node: NodeSpec, links: readonly Effective
 function overriddenAt(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
   const where = linkPlace(cluster, node, link);
   const hint = 'Write the same value into the patch, or take the link out of the patches.';
-  return { severity: 'warning', rule: 'overridden-by-patch', hint, node: node.name, ...(where && { where }) };
+  return { ...byRule('overridden-by-patch'), hint, node: node.name, ...(where && { where }) };
 }
 
 function ofAddress(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {

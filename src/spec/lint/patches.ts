@@ -1,14 +1,18 @@
 /** Contradictions between patches of one node, or between a patch and the spec, before Talos sees them. */
 import type { SourcePosition } from '../../base/errors.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes } from '../model.ts';
-import type { PatchDocument } from '../patch-facts.ts';
-import { mapAt, valueAt } from '../patch-facts.ts';
-import { unfilledFinding, unfilledIn } from '../unfilled.ts';
-import type { Unfilled } from '../unfilled.ts';
-import { type LintRule, type LintedCluster, type ConfigRule, type ConfiguredCluster, isRendered } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { controlPlanes, type NodeSpec } from '../model.ts';
+import { mapAt, valueAt, type PatchDocument } from '../patch-facts.ts';
+import { unfilledFinding, unfilledIn, type Unfilled } from '../unfilled.ts';
+import {
+  findingAt,
+  isRendered,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+} from './rule.ts';
 
 export const patchRules: readonly LintRule[] = [
   { name: 'every patch can be read', check: (cluster) => onEachNode(cluster, checkReadable) },
@@ -34,13 +38,12 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
       'this patch file is encrypted by SOPS; Ichor does not decrypt patches, so Talos would get the ciphertext';
     const hint =
       'Keep the patch readable with `${NAME}` for each secret, and name its place under `variables`: `NAME: {sops: "FILE#KEY"}`.';
-    return [{ severity: 'error', rule: 'patch-encrypted', message, hint, ...(where && { where }) } satisfies Finding];
+    return [{ ...byRule('patch-encrypted'), message, hint, ...(where && { where }) } satisfies Finding];
   });
   const broken = cluster.patchesOf(node).broken.map(
     ({ why, where }) =>
       ({
-        severity: 'error',
-        rule: 'patch-unreadable',
+        ...byRule('patch-unreadable'),
         message: `a patch cannot be read: ${why}`,
         ...(where && { where }),
       }) satisfies Finding,
@@ -66,8 +69,7 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
     const hint = 'Keep it at the level that reaches all machines that need it: cluster, class or node.';
     return [
       {
-        severity: 'warning',
-        rule: 'patch-repeated',
+        ...byRule('patch-repeated'),
         message,
         hint,
         node: node.name,
@@ -114,8 +116,7 @@ function checkEviction(cluster: LintedCluster, node: NodeSpec): readonly Finding
     const message = `\`evictionHard\` of \`${node.name}\` replaces all defaults of the kubelet: ${missing.join(', ')} would have no limit`;
     return [
       {
-        severity: 'warning',
-        rule: 'eviction-incomplete',
+        ...byRule('eviction-incomplete'),
         message,
         hint: `Set all of ${EVICTION_SIGNALS.join(', ')}.`,
         node: node.name,
@@ -144,8 +145,7 @@ function checkEtcdArguments(cluster: LintedCluster): readonly Finding[] {
     const finding = findingAt(
       cluster,
       {
-        severity: 'warning',
-        rule: 'etcd-args-differ',
+        ...byRule('etcd-args-differ'),
         message,
         hint: 'Put it into a patch of the class of all control planes.',
       },

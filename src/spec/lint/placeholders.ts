@@ -1,9 +1,9 @@
 /** Values of `ichor init`'s template that are still to be filled in. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { PLACEHOLDER_MAC, PLACEHOLDER_SERIAL } from '../template.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const placeholderRule: LintRule = {
   name: 'no sample value of the template is left',
@@ -15,8 +15,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'warning',
-        rule: 'placeholder-left',
+        ...byRule('placeholder-left'),
         message: `${what} of \`${node.name}\` is still the template's: no machine has it`,
         hint: '`ichor discover` lists MACs and disks of the machines that wait in maintenance mode.',
         node: node.name,

@@ -1,4 +1,5 @@
 /** Power control that cannot work, or that would switch another machine. Files with such keys were always accepted, so most are warnings. */
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { DEVICE_KINDS, startsItself, type Device, type DeviceKind, type PowerSpec } from '../power.ts';
@@ -28,7 +29,7 @@ function check(cluster: LintedCluster): readonly Finding[] {
 }
 
 function deviceProblems(node: string, kind: DeviceKind, device: Device): readonly PowerProblem[] {
-  const warn = (rule: string, key: string, message: string, hint: string): PowerProblem => ({
+  const warn = (rule: RuleId, key: string, message: string, hint: string): PowerProblem => ({
     severity: 'warning',
     rule,
     path: [kind, key],
@@ -85,16 +86,14 @@ function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly 
   const found: PowerProblem[] = [];
   if (power.wol !== undefined && identity.macs.length === 0)
     found.push({
-      severity: 'warning',
-      rule: 'power-wol-without-mac',
+      ...byRule('power-wol-without-mac'),
       path: ['wol'],
       message: `\`${name}\` has Wake-on-LAN, but no \`mac\` to send it to`,
       hint: 'Write the MAC address of its wired port.',
     });
   if ((power.shelly ?? power.tasmota) !== undefined && !startsItself(power))
     found.push({
-      severity: 'warning',
-      rule: 'power-stays-off',
+      ...byRule('power-stays-off'),
       path: [power.shelly === undefined ? 'tasmota' : 'shelly'],
       message: `the plug of \`${name}\` can cut its power, but nothing starts it again`,
       hint: 'Set "restore on AC power loss" to "on" in its firmware and write `acRestore: true`, or add `wol: true`.',

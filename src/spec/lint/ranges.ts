@@ -1,13 +1,20 @@
 /** The three ranges of a cluster (nodes, pods, services): apart from each other, clean, of one size with what must fit. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { bitsOf, contains, hasHostBits, isInside, networkOf, overlaps, parseCidr } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes, wantedIp } from '../model.ts';
+import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { textsAt } from '../patch-facts.ts';
-import type { ConfigOrigin, ConfigRule, ConfiguredCluster, LintedCluster, Problem } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigOrigin,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type Problem,
+} from './rule.ts';
 
 export const rangeRules: readonly ConfigRule[] = [
   { name: 'no node has an address of the pods or services', check: checkAddresses },
@@ -74,7 +81,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
     const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}: Talos takes no such address for a node, and its kubelet never starts`;
     const hint = 'Give the node another address, or Kubernetes another range before the cluster is made.';
     return [
-      findingAt(cluster, { severity: 'error', rule: 'address-in-range', message, hint, node: node.name }, [
+      findingAt(cluster, { ...byRule('address-in-range'), message, hint, node: node.name }, [
         'nodes',
         node.name,
         'address',
@@ -194,9 +201,7 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
     const families = ranges[key].map((cidr) => parseCidr(cidr)?.ip.kind());
     if (new Set(families).size === families.length) continue;
     const message = `\`network.${key}\` has two ranges of one family: at most one for IPv4 and one for IPv6`;
-    found.push(
-      findingIn(cluster, { severity: 'error', rule: 'ranges-of-one-family', message }, rangeOrigin(plane, key)),
-    );
+    found.push(findingIn(cluster, { ...byRule('ranges-of-one-family'), message }, rangeOrigin(plane, key)));
   }
   if (pods.length !== services.length) {
     const isRefused = isAtLeastMinor(plane.talos, '1.14');

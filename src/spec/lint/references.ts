@@ -3,11 +3,11 @@ import { findHardware } from '../../catalog/hardware/hardware.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isContainer, PLATFORMS } from '../../catalog/platforms.ts';
 import { isNewerThanCatalogue } from '../../catalog/versions.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { valueAt } from '../patch-facts.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const referenceRules: readonly LintRule[] = [
   {
@@ -69,8 +69,7 @@ function checkContainer(cluster: LintedCluster, node: NodeSpec): readonly Findin
       findingAt(
         cluster,
         {
-          severity: 'warning',
-          rule: 'not-in-container',
+          ...byRule('not-in-container'),
           message: `\`${key}\` has no effect on \`${node.name}\`: a container has no hardware, disks or installer`,
           hint: 'Leave it out. A container is found by its address, and runs the image that its runtime gives it.',
           node: node.name,
@@ -100,8 +99,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         findingAt(
           cluster,
           {
-            severity: 'error',
-            rule: 'unknown-hardware',
+            ...byRule('unknown-hardware'),
             message: `the catalogue knows no hardware \`${name}\``,
             hint,
             node: node.name,
@@ -116,8 +114,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         findingAt(
           cluster,
           {
-            severity: 'error',
-            rule: 'hardware-arch',
+            ...byRule('hardware-arch'),
             message: `${title} is for ${arch}, and \`${node.name}\` is ${node.image.arch}`,
             hint: `Write \`image: { arch: ${arch} }\`, or remove \`${name}\`.`,
             node: node.name,
@@ -131,8 +128,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         findingAt(
           cluster,
           {
-            severity: 'warning',
-            rule: 'hardware-on-vm',
+            ...byRule('hardware-on-vm'),
             message: `\`${node.name}\` is a virtual machine: ${title} is the host's, not the guest's`,
             node: node.name,
           },
@@ -155,8 +151,7 @@ function checkFeatures(cluster: LintedCluster): readonly Finding[] {
         return findingAt(
           cluster,
           {
-            severity: 'error',
-            rule: 'unknown-node',
+            ...byRule('unknown-node'),
             message,
             hint: guess === undefined ? `Nodes: ${names.join(', ')}.` : `Did you mean \`${guess}\`?`,
           },
@@ -178,8 +173,7 @@ function checkRole(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       const where = document.place(['cluster', key]);
       return [
         {
-          severity: 'warning',
-          rule: 'control-plane-setting-on-worker',
+          ...byRule('control-plane-setting-on-worker'),
           message: `\`cluster.${key}\` is set on the worker \`${node.name}\`, which does not run it`,
           hint: 'Move the patch to a class of control planes.',
           node: node.name,

@@ -3,11 +3,18 @@
  * some. One refused key blocks all of that node's labels, annotations, taints and its cordon.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { mapAt } from '../patch-facts.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
-import { findingAt, findingIn } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+} from './rule.ts';
 
 export const registrationRules: readonly LintRule[] = [
   {
@@ -57,14 +64,7 @@ function checkForm(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
         : undefined;
     if (wrong === undefined) return [];
     const message = `${wrong} under \`${kind}\` of \`${node.name}\` is not valid in Kubernetes: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends`;
-    return [
-      findingAt(cluster, { severity: 'error', rule: 'label-form', message, node: node.name }, [
-        'nodes',
-        node.name,
-        kind,
-        key,
-      ]),
-    ];
+    return [findingAt(cluster, { ...byRule('label-form'), message, node: node.name }, ['nodes', node.name, kind, key])];
   });
 }
 
@@ -108,8 +108,7 @@ function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[]
     const message = `a kubelet may not change taints: these of the worker \`${node.name}\` are refused, and with them all its labels and its cordon`;
     return [
       {
-        severity: 'warning',
-        rule: 'taint-refused',
+        ...byRule('taint-refused'),
         message,
         hint: 'Write them under `taints:`.',
         node: node.name,

@@ -1,8 +1,8 @@
 /** Settings of registries that Talos never looks up: mirrors by the registry of an image, the rest by the host that is really asked. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveRegistries } from '../../talos/effective/registries.ts';
 import type { Finding } from '../finding.ts';
-import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
-import { findingIn } from './rule.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const registryRules: readonly ConfigRule[] = [
   { name: 'settings of registries are found by their names', check: checkRegistries },
@@ -71,15 +71,14 @@ function plainProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedPro
     .filter((name) => plain.has(hostOf(name)))
     .map((name) => ({
       name,
-      severity: 'error',
-      rule: 'registry-tls-over-http',
+      ...byRule('registry-tls-over-http'),
       message: `the registry ${name} is reached over http:// and has TLS settings: Talos refuses that, and pulls no image from it`,
       hint: 'Take the TLS settings out, or write https:// in the mirror.',
     }));
 }
 
 function unmatched(name: string, message: string, right: string): NamedProblem {
-  return { name, severity: 'warning', rule: 'registry-never-matches', message, hint: `Write \`${right}\`.` };
+  return { name, ...byRule('registry-never-matches'), message, hint: `Write \`${right}\`.` };
 }
 
 function hostOf(text: string): string {

@@ -1,5 +1,6 @@
 /** The shape of a lint rule and how it names places. */
 import type { SourcePosition } from '../../base/errors.ts';
+import type { RuleId } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, NodeSpec } from '../model.ts';
@@ -32,7 +33,7 @@ export interface ConfigRule {
 
 export interface Problem {
   readonly severity: Finding['severity'];
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
   readonly node?: string;

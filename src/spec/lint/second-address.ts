@@ -1,4 +1,5 @@
 /** Of several addresses of a family, Talos gives the kubelet and etcd the lowest one that their subnets allow (`NodeIPController`, etcd's `SpecController`). */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
@@ -49,8 +50,7 @@ export function otherAddressProblem(
     ...(etcd === undefined ? [] : [{ what: `etcd announces ${etcd}`, key: 'cluster.etcd.advertisedSubnets' }]),
   ];
   return {
-    severity: 'warning',
-    rule: 'other-node-address',
+    ...byRule('other-node-address'),
     message: `\`${node.name}\` has the address ${own}, but ${uses.map(({ what }) => what).join(' and ')}: Talos takes the lowest address of a node`,
     hint: `Set ${uses.map(({ key }) => key).join(' and ')} by patch, to subnets that hold only the address that is meant.`,
     node: node.name,

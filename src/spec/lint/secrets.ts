@@ -1,17 +1,16 @@
 /** Secrets must be references in the file; a secret as text is an error, and is never shown. */
 import { installWants } from '../../catalog/features/addon.ts';
-import type { Finding } from '../finding.ts';
-import type { Feature } from '../model.ts';
-import type { PatchDocument } from '../patch-facts.ts';
-import { gitOpsOf } from '../gitops.ts';
-import { isRecord } from '../patch-facts.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
+import type { Finding } from '../finding.ts';
+import { gitOpsOf } from '../gitops.ts';
+import type { Feature } from '../model.ts';
+import { isRecord, type PatchDocument } from '../patch-facts.ts';
 import { isReferenceText, secretsByForm } from '../secret-forms.ts';
 import { isSecretKey, isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { parseSecretReference, SECRET_HINT } from '../secret-reference.ts';
 import type { Path } from '../tree.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const secretRules: readonly LintRule[] = [
   { name: 'secrets are references', check: checkSpec },
@@ -112,8 +111,7 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
         const message = `${what} is in a patch as plain text: everybody who can read the repository can read it`;
         const hint = 'Write `${NAME}` there, and under `variables` where the secret is: `NAME: {sops: "FILE#KEY"}`.';
         return {
-          severity: 'warning',
-          rule: 'secret-in-patch',
+          ...byRule('secret-in-patch'),
           message,
           hint,
           node: node.name,
@@ -140,21 +138,11 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
   return all.flatMap(([root, values]) => [
     ...secretsIn(values, []).map(({ what, path }) => {
       const message = `${what} is in the values of a chart as plain text: everybody who can read the repository can read it`;
-      return findingAt(
-        cluster,
-        { severity: 'warning', rule: 'secret-in-values', message, hint },
-        [...root, ...path],
-        root,
-      );
+      return findingAt(cluster, { ...byRule('secret-in-values'), message, hint }, [...root, ...path], root);
     }),
     ...referencesIn(values, [], cluster.file).map((path) => {
       const message = `\`${path.join('.')}\` is a reference in the values of a chart, where Ichor looks up none`;
-      return findingAt(
-        cluster,
-        { severity: 'error', rule: 'reference-in-values', message, hint },
-        [...root, ...path],
-        root,
-      );
+      return findingAt(cluster, { ...byRule('reference-in-values'), message, hint }, [...root, ...path], root);
     }),
   ]);
 }

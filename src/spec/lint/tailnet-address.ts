@@ -3,14 +3,13 @@
  * and the tailnet's for 172.16.0.0/12 and 192.168.0.0/16. With the tailnet down etcd then has no quorum.
  */
 import { shortName } from '../../catalog/extensions/extensions.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, parseIp } from '../ip.ts';
-import type { NodeSpec } from '../model.ts';
-import { wantedIp } from '../model.ts';
+import { wantedIp, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
 import { CGNAT } from './endpoint.ts';
-import type { ConfigRule, ConfiguredCluster } from './rule.ts';
-import { findingIn } from './rule.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const tailnetAddressRule: ConfigRule = {
   name: 'a tailnet does not become the network of etcd and the kubelets',
@@ -35,8 +34,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   ];
   if (open.length === 0) return [];
   const problem = {
-    severity: 'warning',
-    rule: 'depends-on-extension',
+    ...byRule('depends-on-extension'),
     message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos takes the lowest one, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key lapsed, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
     hint: `Write it as \`features: {${name}: …}\`, which keeps both on the LAN, or set machine.kubelet.nodeIP.validSubnets${open.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
     node: node.name,

@@ -1,10 +1,9 @@
 /** How many machines of which role there are, and whether each can be told from the others. */
 import { isContainer } from '../../catalog/platforms.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes } from '../model.ts';
-import type { LintRule, LintedCluster } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { controlPlanes, type NodeSpec } from '../model.ts';
+import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const topologyRules: readonly LintRule[] = [
   { name: 'there is an odd number of control planes', check: checkCount },
@@ -20,7 +19,7 @@ function checkCanary(cluster: LintedCluster): readonly Finding[] {
   const { canary } = cluster.limits;
   if (canary === undefined || cluster.nodes.some(({ name }) => name === canary)) return [];
   const message = `\`limits.canary\`: there is no node ${canary}`;
-  return [findingAt(cluster, { severity: 'error', rule: 'canary-unknown', message }, ['limits', 'canary'])];
+  return [findingAt(cluster, { ...byRule('canary-unknown'), message }, ['limits', 'canary'])];
 }
 
 function checkWaves(cluster: LintedCluster): readonly Finding[] {
@@ -49,8 +48,7 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
       findingAt(
         cluster,
         {
-          severity: 'error',
-          rule: 'no-control-plane',
+          ...byRule('no-control-plane'),
           message: 'no node has `role: controlplane`: nothing would run etcd and the Kubernetes API',
         },
         ['nodes'],
@@ -60,11 +58,9 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
   if (count % 2 === 1) return [];
   const message = `${count} control planes: etcd can lose ${Math.floor((count - 1) / 2)} of them, the same as with ${count - 1}`;
   return [
-    findingAt(
-      cluster,
-      { severity: 'warning', rule: 'even-control-planes', message, hint: `Use ${count - 1} or ${count + 1}.` },
-      ['nodes'],
-    ),
+    findingAt(cluster, { ...byRule('even-control-planes'), message, hint: `Use ${count - 1} or ${count + 1}.` }, [
+      'nodes',
+    ]),
   ];
 }
 

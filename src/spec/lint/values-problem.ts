@@ -1,5 +1,6 @@
 /** What the checks of an add-on's values get and return. */
 import { isRecord, type Fields } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
 import { wantedIp } from '../model.ts';
@@ -20,7 +21,7 @@ export interface ValuesProblem extends Problem {
 
 /** `predicate` continues a sentence whose subject is the value. */
 export function cannotWork(value: string, predicate: string, hint = 'Remove the value.'): ValuesProblem {
-  return { severity: 'warning', rule: 'addon-values', value, message: `\`${value}\` ${predicate}`, hint };
+  return { ...byRule('addon-values'), value, message: `\`${value}\` ${predicate}`, hint };
 }
 
 /** Lists every value that is no map, with its dotted name. */

@@ -7,11 +7,10 @@ import {
   stallsWithIsolation,
   versionAdvice,
 } from '../../catalog/versions.ts';
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import type { NodeSpec } from '../model.ts';
-import { controlPlanes } from '../model.ts';
-import type { ConfigRule, ConfiguredCluster, LintedCluster, LintRule } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { controlPlanes, type NodeSpec } from '../model.ts';
+import { findingAt, type ConfigRule, type ConfiguredCluster, type LintedCluster, type LintRule } from './rule.ts';
 
 export const versionRules: readonly LintRule[] = [
   { name: 'this Talos runs the Kubernetes version', check: checkKubernetes },
@@ -65,8 +64,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
       ? []
       : [
           at({
-            severity: 'error',
-            rule: 'talos-too-old',
+            ...byRule('talos-too-old'),
             message: `Talos ${node.talos} is older than Ichor supports (${OLDEST.minor} and later)`,
             hint: 'Upgrade it minor by minor with talosctl first, or write the new version.',
           }),
@@ -105,7 +103,7 @@ function checkSkew(cluster: LintedCluster): readonly Finding[] {
   const [oldest, newest] = [planes.toSorted(compareVersions)[0], planes.toSorted(compareVersions).at(-1)];
   if (oldest === undefined || newest === undefined) return [];
   return cluster.nodes.flatMap((node) => {
-    const at = (severity: Finding['severity'], rule: string, why: string): Finding => {
+    const at = (severity: Finding['severity'], rule: RuleId, why: string): Finding => {
       const message = `\`${node.name}\` runs Kubernetes ${node.kubernetes}, ${why}`;
       return findingAt(cluster, { severity, rule, message, node: node.name }, ['nodes', node.name, 'kubernetes']);
     };

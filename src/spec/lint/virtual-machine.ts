@@ -1,10 +1,10 @@
 /** Virtual machines on Proxmox VE: settings that are missing to make one, and hardware that Talos does not run well on. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { metaNetworkText } from '../first-boot-network.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../model.ts';
 import type { VirtualMachine } from '../virtual-machine.ts';
-import type { LintRule, LintedCluster, Problem } from './rule.ts';
-import { findingAt } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
 import { checkCards } from './vm-cards.ts';
 
 export const virtualMachineRules: readonly LintRule[] = [
@@ -45,7 +45,7 @@ function checkSpread(cluster: LintedCluster): readonly Finding[] {
   if (message === undefined) return [];
   const hint = 'Give each its own `proxmox.node`, or give all of them a list of hosts.';
   const name = controlPlanes(cluster).find(({ proxmox }) => proxmox !== undefined)?.name ?? '';
-  return [findingAt(cluster, { severity: 'warning', rule: 'vm-one-host', message, hint }, ['nodes', name, 'proxmox'])];
+  return [findingAt(cluster, { ...byRule('vm-one-host'), message, hint }, ['nodes', name, 'proxmox'])];
 }
 
 type VmProblem = Problem & { readonly key?: string };
@@ -72,8 +72,7 @@ function checkMakers(cluster: LintedCluster): readonly Finding[] {
     findingAt(
       cluster,
       {
-        severity: 'notice',
-        rule: 'vm-not-made',
+        ...byRule('vm-not-made'),
         message: `\`proxmox\` names no \`url\`: Ichor makes no virtual machine for ${left.map(({ name }) => name).join(', ')}, and changes none`,
         hint: 'This is right if you or Terraform make them. If not, write `url` and `token`: docs/guide/proxmox.md.',
       },
@@ -98,8 +97,7 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
   if (missing.length > 0)
     found.push({
       key: 'url',
-      severity: 'error',
-      rule: 'vm-incomplete',
+      ...byRule('vm-incomplete'),
       message: `the virtual machine of \`${node.name}\` cannot be made: \`proxmox\` says nothing of ${missing.join(', ')}`,
       hint: 'Write them on the node or its class, or take `url` out if the machine is made by other means.',
     });
@@ -127,8 +125,7 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
   for (const { key, why } of vm.ignored ?? [])
     found.push({
       key,
-      severity: 'warning',
-      rule: 'not-acted-on',
+      ...byRule('not-acted-on'),
       message: `\`proxmox.${key}\` of \`${node.name}\`: ${why}`,
       hint: CURES[key],
     });
@@ -165,8 +162,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
   if (scsihw !== undefined && !scsihw.startsWith('virtio-scsi'))
     found.push({
       key: 'scsihw',
-      severity: 'warning',
-      rule: 'vm-scsihw',
+      ...byRule('vm-scsihw'),
       message: `\`${name}\` has the SCSI controller ${scsihw}: its disk is no virtio disk, which \`install: {disk: virtio}\` looks for, and slow`,
       hint: 'Write virtio-scsi-pci.',
     });

@@ -1,4 +1,5 @@
 /** The network cards of a VM that Ichor creates: their MAC addresses, and the links that the node expects on them. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../model.ts';
 import { wantedLinks, type WantedLink } from '../network/wanted-links.ts';
 import type { CardSettings, VirtualMachine } from '../virtual-machine.ts';
@@ -19,7 +20,7 @@ function checkUnusedMacs(node: NodeSpec): readonly Problem[] {
   const unused = node.identity.macs.filter((mac) => !cardsOf(node).some((card) => card.mac === mac));
   if (unused.length === 0) return [];
   const message = `\`${node.name}\` has ${node.identity.macs.length} MAC addresses, and its virtual machine gets no network card for ${unused.join(', ')}`;
-  return [{ severity: 'warning', rule: 'not-acted-on', message, hint: 'List the further cards under `proxmox.nics`.' }];
+  return [{ ...byRule('not-acted-on'), message, hint: 'List the further cards under `proxmox.nics`.' }];
 }
 
 function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): readonly Problem[] {
@@ -32,8 +33,7 @@ function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): reado
     const message = `a network card of \`${name}\` has the MAC address ${nic.mac}, which ${why}`;
     return [
       {
-        severity: 'error',
-        rule: 'vm-nic-mac',
+        ...byRule('vm-nic-mac'),
         message,
         hint: 'Leave `mac` out, or give each card its own that starts with 02.',
       },
@@ -47,9 +47,7 @@ function checkMtus(node: NodeSpec): readonly Problem[] {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
     if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
     const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card takes at most ${limit}`;
-    return [
-      { severity: 'warning', rule: 'vm-mtu', message, hint: 'Set `mtu` only under `proxmox`: the link takes it over.' },
-    ];
+    return [{ ...byRule('vm-mtu'), message, hint: 'Set `mtu` only under `proxmox`: the link takes it over.' }];
   });
 }
 

@@ -1,14 +1,23 @@
 /** How volumes choose their disks: not at all, by names that move between boots, by what no disk has, or where no room is left for them. */
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EffectiveVolume } from '../../talos/effective/storage.ts';
-import { isVirtual } from '../is-virtual.ts';
 import type { Finding } from '../finding.ts';
+import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
 import { declaredVolumes, type DeclaredVolume } from '../node-volumes.ts';
 import type { Path } from '../tree.ts';
 import { isNvmeOnly, kernelNameIn, neverMatches } from './disk-choice.ts';
-import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster, Problem } from './rule.ts';
-import { documentPlace, findingAt, placeOf } from './rule.ts';
+import {
+  documentPlace,
+  findingAt,
+  placeOf,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  type LintRule,
+  type Problem,
+} from './rule.ts';
 import { lacksNvme } from './virtual-machine.ts';
 
 export const volumeRules: readonly LintRule[] = [
@@ -34,7 +43,7 @@ function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVol
   const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, and Talos makes none without`;
   const hint =
     'Write which disk it is on: `disk: system` for the one that Talos is on, `disk: nvme`, or a selector from `ichor discover`.';
-  const problem = { severity: 'error', rule: 'volume-without-disk', message, hint, node: node.name } as const;
+  const problem = { ...byRule('volume-without-disk'), message, hint, node: node.name } as const;
   return [findingAt(cluster, problem, [...path, 'disk'], path, ['nodes', node.name])];
 }
 
@@ -71,8 +80,7 @@ function byName(node: NodeSpec, { name, match }: EffectiveVolume): Problem | und
   // The only disk of a VM always has the same name.
   if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
   return {
-    severity: 'warning',
-    rule: 'volume-disk-by-name',
+    ...byRule('volume-disk-by-name'),
     message: `volume \`${name}\` of \`${node.name}\` takes ${device}: such names change with the order in which disks are found, and the volume is then made on another disk`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
@@ -81,8 +89,7 @@ function byName(node: NodeSpec, { name, match }: EffectiveVolume): Problem | und
 function onNvme(cluster: ConfiguredCluster, node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
   if (match === undefined || !lacksNvme(cluster, node) || !isNvmeOnly({ expression: match })) return undefined;
   return {
-    severity: 'warning',
-    rule: 'volume-disk-on-vm',
+    ...byRule('volume-disk-on-vm'),
     message: `volume \`${name}\` of \`${node.name}\` wants an NVMe disk, and a virtual machine on Proxmox VE has one only if one of the host's is passed through: without, the volume is never made`,
     hint: 'A disk of the virtual machine is `disk: virtio`; the one that Talos is on is `disk: system`.',
   };
@@ -92,8 +99,7 @@ function byNothing(node: NodeSpec, { name, match }: EffectiveVolume): Problem | 
   const never = match === undefined ? undefined : neverMatches({ expression: match });
   if (never === undefined) return undefined;
   return {
-    severity: 'warning',
-    rule: 'volume-disk-never',
+    ...byRule('volume-disk-never'),
     message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that none matches: ${never.why}. The volume is never made`,
     hint: never.hint,
   };
@@ -107,8 +113,7 @@ function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveC
   if (ephemeral?.maxSize !== undefined || isElsewhere || hasBudget(node)) return undefined;
   if (!takesSystemDisk(volume.match, config)) return undefined;
   return {
-    severity: 'error',
-    rule: 'ephemeral-takes-all',
+    ...byRule('ephemeral-takes-all'),
     message: `volume \`${volume.name}\` of \`${node.name}\` is on the disk of Talos, and EPHEMERAL has no \`maxSize\`: it takes the whole disk before any volume is made`,
     hint: 'Give it one: `volumes: {EPHEMERAL: {maxSize: 100GB}}`.',
   };

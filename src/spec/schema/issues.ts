@@ -3,11 +3,11 @@ import * as z from 'zod';
 import { explainElsewhere, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { NEWEST } from '../../catalog/versions.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { secretsByForm } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
-import type { MapTree, Path, Tree } from '../tree.ts';
-import { keyWhereAt, treeAt } from '../tree.ts';
+import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.ts';
 import { ownWordFor } from './other-words.ts';
 
 type Issue = z.core.$ZodIssue;
@@ -80,7 +80,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   const message = `unknown key \`${key}\`${parent.length === 0 ? '' : ` in \`${dotted(parent)}\``}`;
   return {
     path,
-    finding: { severity: 'error', rule: 'unknown-key', message, hint, ...(where && { where }), ...nodeOf(path) },
+    finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
     ...(guess !== undefined && elsewhere === undefined && { meant: [...parent, guess] }),
   };
 }
@@ -114,7 +114,7 @@ function missingKey(context: Context, path: Path): PlacedFinding {
   const message = `\`${String(path.at(-1))}\` is missing${parent.length === 0 ? '' : ` in \`${dotted(parent)}\``}`;
   return {
     path,
-    finding: { severity: 'error', rule: 'missing-key', message, ...(where && { where }), ...nodeOf(path) },
+    finding: { ...byRule('missing-key'), message, ...(where && { where }), ...nodeOf(path) },
   };
 }
 
@@ -124,7 +124,7 @@ function badName(context: Context, path: Path, issue: Issue & { readonly code: '
   const message = `\`${String(path.at(-1))}\` cannot be a name here: ${why}`;
   return {
     path,
-    finding: { severity: 'error', rule: 'invalid-name', message, ...(where && { where }), ...nodeOf(path) },
+    finding: { ...byRule('invalid-name'), message, ...(where && { where }), ...nodeOf(path) },
   };
 }
 
@@ -139,8 +139,7 @@ function wrongValue(context: Context, path: Path, issue: Issue): PlacedFinding {
     isHidden,
     ...(word !== undefined && { word }),
     finding: {
-      severity: 'error',
-      rule: 'invalid-value',
+      ...byRule('invalid-value'),
       message,
       ...(hint !== undefined && { hint }),
       ...(where && { where }),

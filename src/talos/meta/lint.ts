@@ -1,10 +1,11 @@
 /** Mistakes in a META 0xa document that Talos accepts but that do not do what was intended: layers, link names, missing links and routes. */
 import { BlockList, isIP } from 'node:net';
+import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { PlatformNetwork } from './platform-network.ts';
 
 export interface MetaFinding {
   readonly severity: 'error' | 'warning' | 'notice';
-  readonly rule: string;
+  readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
 }
@@ -44,8 +45,7 @@ function lintLayers(network: PlatformNetwork): readonly MetaFinding[] {
         ? []
         : [
             {
-              severity: 'warning' as const,
-              rule: 'meta-layer',
+              ...byRule('meta-layer'),
               message: `META 0xa: ${section}[${index}] has layer ${entry.layer}, which Talos replaces with platform`,
               hint: 'layer: platform',
             },
@@ -74,21 +74,18 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaSurr
   for (const name of physicalNames(network)) {
     if (links !== undefined && !links.includes(name)) {
       findings.push({
-        severity: 'error',
-        rule: 'meta-link-name',
+        ...byRule('meta-link-name'),
         message: `META 0xa names the link ${name}, and the node has ${links.join(', ')}`,
       });
     } else if (/^eth\d+$/.test(name) && !isClassic) {
       findings.push({
-        severity: 'error',
-        rule: 'meta-link-name',
+        ...byRule('meta-link-name'),
         message: `META 0xa names the link ${name}, but links get predictable names such as enp1s0`,
         hint: 'Add the kernel argument net.ifnames=0 to the same image, or write the predictable name.',
       });
     } else if (/^en[opsx]/.test(name) && isClassic) {
       findings.push({
-        severity: 'error',
-        rule: 'meta-link-name',
+        ...byRule('meta-link-name'),
         message: `META 0xa names the link ${name}, but net.ifnames=0 calls links eth0, eth1, …`,
         hint: 'Name the link as that kernel does (with `image.staticAddress`, write `link: eth0`), or remove net.ifnames=0.',
       });
@@ -103,8 +100,7 @@ function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
   return [...addressed]
     .filter((name) => !declared.has(name))
     .map((name) => ({
-      severity: 'warning' as const,
-      rule: 'meta-link-keeps-dhcp',
+      ...byRule('meta-link-keeps-dhcp'),
       message: `META 0xa gives ${name} an address and has no entry for it under links: DHCP stays on there`,
       hint: `links: [{name: ${name}, up: true, layer: platform}]`,
     }));
@@ -124,8 +120,7 @@ function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
     if (onLink.check(gateway, isIP(gateway) === 4 ? 'ipv4' : 'ipv6')) return [];
     return [
       {
-        severity: 'error' as const,
-        rule: 'meta-gateway-unreachable',
+        ...byRule('meta-gateway-unreachable'),
         message: `META 0xa: gateway ${gateway} lies in none of the addresses' subnets`,
       },
     ];
@@ -136,8 +131,7 @@ function privacy({ isPublicFactory }: MetaSurroundings): readonly MetaFinding[] 
   if (!isPublicFactory) return [];
   return [
     {
-      severity: 'notice',
-      rule: 'meta-public',
+      ...byRule('meta-public'),
       message:
         'the schematic holds this network document, needs an image of its own for each node, and can be read at the public factory by anyone who knows its id',
       hint: 'A self-hosted factory, or INSTALLER_META_BASE64 in an own boot script, keeps it private.',

@@ -3,6 +3,7 @@ import { basename, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import { checkBundle } from '../../../secrets/bundle-check.ts';
 import { loadBundleThatExists } from '../../../secrets/bundle-file.ts';
 import { checkPlaintextSecrets, readTrackedFiles } from '../../../secrets/plaintext.ts';
@@ -13,7 +14,7 @@ import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
 import { readInput } from '../../input.ts';
-import { dataColours, printProse, printJson } from '../../output.ts';
+import { dataColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
 
 const run = promisify(execFile);
@@ -54,7 +55,7 @@ async function bundleFindings(context: IchorContext, file: string): Promise<read
   });
   const plain: readonly Finding[] = isEncrypted
     ? []
-    : warnings.map((message) => ({ severity: 'warning', rule: 'plaintext-bundle', message }));
+    : warnings.map((message) => ({ ...byRule('plaintext-bundle'), message }));
   return [...checkBundle(bundle, { now: wallClock.date() }), ...plain];
 }
 

@@ -2,15 +2,9 @@
  * Gives a node the parts of its config that its running image needs, and removes those that belonged to removed extensions. After an
  * upgrade, which already brings the documents, it only checks that the documents are there and their services run.
  */
+import { shellWord } from '../../../base/shell-word.ts';
 import { shortName } from '../../../catalog/extensions/extensions.ts';
 import type { WantedImage } from '../../../images/drift.ts';
-import { shellWord } from '../../../base/shell-word.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import type { NodeSpec } from '../../../spec/model.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { readRunningConfig, sendConfigGently } from '../../core/step/send-config.ts';
-import type { StepContext } from '../../core/step/step-context.ts';
-import { nodeImageDrift } from '../image-drift.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import {
   nodeIn,
@@ -22,10 +16,17 @@ import {
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { withoutLeftovers, type Leftover } from '../../../observe/machine-config/extension-leftovers.ts';
 import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { readRunningConfig, sendConfigGently } from '../../core/step/send-config.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { nodeImageDrift } from '../image-drift.ts';
 
 type MatchStep = NodeStep<{ needs: Texts; leftovers: Texts; gone: Texts }>;
 
@@ -167,8 +168,7 @@ function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded 
   const where = node.origin.where;
   return [
     {
-      severity: 'notice',
-      rule: 'counts-from-next-boot',
+      ...byRule('counts-from-next-boot'),
       message: `${node.name}: ${neededNames(config).join(', ')} is stored, and takes effect at its next boot`,
       node: node.name,
       ...(where === undefined ? {} : { where }),

@@ -3,12 +3,13 @@ import { restoreObjects } from '../../../kubernetes/bootstrap-manifests.ts';
 import { readBootstrapManifests } from '../../../observe/facts/bootstrap-manifests.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isOfCni, isOfTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { openNode } from '../../core/step/change-node.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type { Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 
@@ -33,8 +34,7 @@ export const restoreManifests = defineStep<RestoreStep>({
 });
 
 const LEFTOVER_PROXY: Finding = {
-  severity: 'warning',
-  rule: 'manifest-stays',
+  ...byRule('manifest-stays'),
   message: 'kube-proxy is switched off in the config, which is not in effect until its DaemonSet is deleted',
   hint: 'When something else does its work: `ichor kubectl -- -n kube-system delete daemonset/kube-proxy`.',
 };
@@ -44,7 +44,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
   const { missingObjects, hasLeftoverProxy } = observation;
   if (missingObjects?.kind === 'unread') {
     const message = `Ichor cannot tell whether the cluster has all objects of Talos' manifests: ${missingObjects.why}`;
-    return [{ severity: 'warning', rule: 'effect-unread', message }];
+    return [{ ...byRule('effect-unread'), message }];
   }
   const missing = (missingObjects?.value ?? []).map(({ object, manifest }) => ({
     object,
@@ -64,8 +64,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
       ? []
       : [
           {
-            severity: 'warning',
-            rule: 'manifest-deleted',
+            ...byRule('manifest-deleted'),
             message: `${object} of Talos' manifests is missing, and is not restored: ${why}`,
             hint: 'If it was deleted on purpose, switch it off in the file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
           },

@@ -5,13 +5,12 @@
 import { shellWord } from '../../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { changeNode } from '../../core/step/change-node.ts';
-import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
-import { changeText } from '../config-differences.ts';
 import { factDigests, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { isOfImage } from './match-image.ts';
+import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import {
   defineStep,
   done,
@@ -24,6 +23,8 @@ import {
   type Judgement,
 } from '../../core/step/step-kind.ts';
 import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { changeText } from '../config-differences.ts';
+import { isOfImage } from './match-image.ts';
 
 type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
 
@@ -85,8 +86,7 @@ function addStep(draft: Draft, seen: NodeObservation, args: UnstageStep['args'],
 
 function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Finding {
   return {
-    severity: 'warning',
-    rule: 'stored-config',
+    ...byRule('stored-config'),
     message: `${node} has a config stored for its next boot that the file does not ask for: ${unwanted.map(changeText).join(', ')}`,
     hint: `Somebody has staged it. \`ichor reboot ${shellWord(node)}\` brings it into effect; \`talosctl edit machineconfig\`, saved without a change, drops it.`,
     node,

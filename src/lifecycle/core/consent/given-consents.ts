@@ -1,10 +1,11 @@
 /** What a person has given with `--confirm` or answered, compared with what plans need. Only this file knows how a word was typed. */
 import { IchorError } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import {
-  CONSENT_ACTIONS,
   confirmText,
+  CONSENT_ACTIONS,
   ERASE_KEPT,
   SKIP_GATES,
   SKIP_WINDOW,
@@ -82,8 +83,7 @@ export class GivenConsents {
     return [...this.#meanings]
       .filter(([, meanings]) => !meanings.some((word) => needed.has(word) || namesSomething(word, subjects)))
       .map(([typed]) => ({
-        severity: 'warning',
-        rule: 'confirm-unknown',
+        ...byRule('confirm-unknown'),
         message: `\`--confirm ${typed}\` names nothing in this cluster, and allows nothing`,
         hint: hasAction(typed)
           ? 'Check the name behind the colon.'

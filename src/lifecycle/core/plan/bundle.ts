@@ -3,6 +3,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
 
@@ -23,8 +24,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
     isLockedOut && 'For machines that never were in this cluster, see `ichor explain foreign-node`.',
   ];
   return {
-    severity: 'error',
-    rule: 'bundle-outdated',
+    ...byRule('bundle-outdated'),
     message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${subject(nodes, 'use')} another ${titles}`,
     hint: hints.filter(Boolean).join(' '),
   };
@@ -61,8 +61,7 @@ export function strayCas({
   return [...new Map(all.map((one) => [`${one.secret} ${one.sha256}`, one])).values()].map(({ secret, sha256 }) => {
     const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
     const finding: HintedFinding = {
-      severity: 'warning',
-      rule: 'stray-ca',
+      ...byRule('stray-ca'),
       message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that neither the bundle nor the file names`,
       hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` drops it. To keep it, add it to the file with a patch.`,
     };

@@ -1,4 +1,5 @@
 /** A file that is behind the cluster is most often an old copy. What it would take back is called a downgrade, and needs a consent for each node. */
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { confirmText, wordOf, type Consent } from '../consent/consent.ts';
 import type { Draft } from '../step/draft.ts';
@@ -28,8 +29,7 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
     const nodes = [...new Set(consents.map(({ subject }) => subject))];
     const missing = consents.map(wordOf).filter((word) => input.confirmed?.has(word) !== true);
     return {
-      severity: 'warning',
-      rule: 'downgrade',
+      ...byRule('downgrade'),
       message: `the file is behind the cluster: ${way.product} ${way.to} is a downgrade from ${way.from} for ${nodes.join(', ')}`,
       ...(missing.length > 0 && { hint: `${catchUp(way)} The downgrade needs ${confirmText(missing)}.` }),
     };

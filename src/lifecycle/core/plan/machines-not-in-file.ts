@@ -1,11 +1,12 @@
 /** Findings about machines that are not as the file says: in conflict with it, or missing from it. */
 import { shellWord } from '../../../base/shell-word.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import type { Cluster } from '../../../spec/model.ts';
 import { hasEtcd } from '../../../observe/facts/node-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Inventory } from '../../../observe/inventory/inventory.ts';
 import type { UnlistedMachine } from '../../../observe/inventory/unlisted.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Cluster } from '../../../spec/model.ts';
 import { about } from '../step/node-finding.ts';
 
 export function inventoryFindings(
@@ -25,10 +26,10 @@ function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding
   const hint = `Add it to the file, or take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
   if (member !== undefined) {
     const message = `${name} is a member of etcd, but not in the file`;
-    return { severity: 'error', rule: 'etcd-member-unnamed', message, hint };
+    return { ...byRule('etcd-member-unnamed'), message, hint };
   }
   const message = `${name} is a Node of the cluster, but not in the file${registered?.ready === true ? '' : '. While it is not Ready, it counts for `limits.maxUnavailable`, and other workers may wait for it'}`;
-  return { severity: 'error', rule: 'node-unnamed', message, hint };
+  return { ...byRule('node-unnamed'), message, hint };
 }
 
 function silentFindings({ nodes, others = [] }: Observation): readonly Finding[] {
@@ -36,6 +37,6 @@ function silentFindings({ nodes, others = [] }: Observation): readonly Finding[]
     if (etcd?.kind !== 'silent' || placeOf !== undefined) return [];
     const message = `a machine that is not in the file may hold this cluster's etcd, so no new etcd is bootstrapped: ${etcd.why}`;
     const hint = 'Add it to the file. If you do not need it any more, reset it or switch it off. Then run this again.';
-    return [{ severity: 'error', rule: 'etcd-elsewhere', message, hint }];
+    return [{ ...byRule('etcd-elsewhere'), message, hint }];
   });
 }

@@ -1,13 +1,14 @@
 /** What every plan has that a person asks for on one node: what killed runs have left goes first. */
 import { IchorError } from '../../../base/errors.ts';
+import { isTarget } from '../../../observe/inventory/inventory.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes, wantedIp } from '../../../spec/model.ts';
-import { isTarget } from '../../../observe/inventory/inventory.ts';
-import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
+import { afterLeftovers, planLeftovers } from '../precautions/leftovers.ts';
 import { passGates } from '../precautions/pass-gates.ts';
+import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
 import { planOf } from './finish-plan.ts';
 import { takesTurns } from './invariants.ts';
-import { afterLeftovers, planLeftovers } from '../precautions/leftovers.ts';
 import type { Plan } from './plan.ts';
 
 /** `add` adds the work itself. `isForGood`: the node leaves the cluster. */
@@ -42,5 +43,5 @@ function endpointFindings(
   const hint = 'Write a VIP or another control plane as `endpoint`, and run `ichor apply`.';
   if (isForGood && answers)
     throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
-  return [{ severity: 'warning', rule: 'endpoint-goes', message, ...(isForGood && { hint }), node }];
+  return [{ ...byRule('endpoint-goes'), message, ...(isForGood && { hint }), node }];
 }

@@ -4,6 +4,7 @@ import { isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
 import { waveOf } from '../../../observe/facts/waves.ts';
 import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { NodeDifference, PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -71,7 +72,7 @@ function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined):
   const isPassed = kindsOf(plan, (node) => node !== canary).some((kind) => due.includes(kind));
   if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
   const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
-  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'canary-passed', message }] };
+  return { ...plan, findings: [...plan.findings, { ...byRule('canary-passed'), message }] };
 }
 
 function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
@@ -86,5 +87,5 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
   const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;
   const message = `with --node the selected nodes go before ${[...passed].join(', ')} of an earlier wave`;
-  return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'wave-passed', message }] };
+  return { ...plan, findings: [...plan.findings, { ...byRule('wave-passed'), message }] };
 }

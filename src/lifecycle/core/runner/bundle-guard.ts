@@ -1,8 +1,9 @@
 /** Holds every operation against the state of the secrets bundle, so that no machine gets a secret that the cluster has replaced. */
-import { controlPlanes, type Cluster } from '../../../spec/model.ts';
-import { bundleRefusal, outdatedBundle, strayCas, unfinishedRotation } from '../plan/bundle.ts';
 import { isOutdated, outdatedSecrets, type SecretState } from '../../../observe/facts/bundle-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import { controlPlanes, type Cluster } from '../../../spec/model.ts';
+import { bundleRefusal, outdatedBundle, strayCas, unfinishedRotation } from '../plan/bundle.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -34,7 +35,7 @@ export function operationGuard({ cluster, prunes }: RunParts, operation: Operati
       const outdated = outdatedBundle(observation.bundle);
       if (outdated === undefined) return plan;
       if (reliesOnOutdated(plan, cluster, observation)) throw bundleRefusal(outdated);
-      const warning = { ...outdated, severity: 'warning', rule: 'bundle-outdated-unused' } as const;
+      const warning = { ...outdated, ...byRule('bundle-outdated-unused') } as const;
       return { ...plan, findings: [warning, ...plan.findings] };
     },
   };

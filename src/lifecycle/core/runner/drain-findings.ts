@@ -9,15 +9,16 @@ import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { KubernetesNodeObservation, Observation } from '../../../observe/facts/observation.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
-import type { StepTools } from '../step/step-context.ts';
 import { skippedGates, type Confirmed } from '../consent/consent.ts';
 import { confirmedBudgets } from '../engine/budget-holds.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
+import { uncordon } from '../precautions/uncordon.ts';
+import type { StepTools } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { uncordon } from '../precautions/uncordon.ts';
 import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
 
 const WITHOUT_API: Finding = {
@@ -109,9 +110,7 @@ async function storageFindings(
   signal.throwIfAborted();
   if (why === undefined) return [];
   const hint = 'The run waits for that. `--confirm skip:gates` does not wait.';
-  return [
-    { severity: 'warning', rule: 'drain-storage', message: `no node or volume can be taken down now: ${why}`, hint },
-  ];
+  return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];
 }
 
 /** The cluster does not have them now, so the preview of the drains does not meet them. */
@@ -131,8 +130,7 @@ function unknownBudgets(confirmed: ReadonlySet<string>, { budgets }: ClusterLoad
   return [...confirmed]
     .filter((name) => !budgets.some((budget) => podName(budget) === name))
     .map((name) => ({
-      severity: 'warning',
-      rule: 'budget-unknown',
+      ...byRule('budget-unknown'),
       message: `--confirm names the budget ${name}, which the cluster does not have`,
       hint: 'Check the namespace and the name: `kubectl get pdb -A` lists the budgets.',
     }));
@@ -175,8 +173,7 @@ function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets
   const kept = broken.length === 0 ? '' : `. Budgets are not kept: ${broken.join(', ')}`;
   return [
     {
-      severity: 'notice',
-      rule: 'drain-outage',
+      ...byRule('drain-outage'),
       message: `${name}: no other node can take its pods, so they are down until it is back: ${named}${more}${kept}`,
       node: name,
     },

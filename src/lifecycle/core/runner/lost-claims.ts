@@ -1,8 +1,7 @@
 /** PersistentVolumeClaims whose data goes with a step: Talos knows a volume or a disk, and only Kubernetes knows whose data is on it. */
+import { optional } from '../../../base/record.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { optional } from '../../../base/record.ts';
-import type { Finding } from '../../../spec/finding.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
@@ -11,8 +10,10 @@ import {
   type Observation,
   type ObservedVolume,
 } from '../../../observe/facts/observation.ts';
-import type { Step } from '../step/step.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
 
 /** The claims stay, and keep their pods from starting anywhere else. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
@@ -72,8 +73,7 @@ function warningsOf(
       ? []
       : [
           {
-            severity: 'warning',
-            rule: 'volumes-lost',
+            ...byRule('volumes-lost'),
             message: `${shown}: ${what}: ${names.join('; ')}`,
             hint,
             ...optional('node', node),

@@ -5,10 +5,6 @@ import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { factoryHost } from '../../../images/node-image.ts';
 import { STORAGE_GATES } from '../../../kubernetes/gates/storage.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import type { Cluster } from '../../../spec/model.ts';
-import { confirmText, wordOf } from '../consent/consent.ts';
-import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
 import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { hostnameOf } from '../../../observe/inventory/binding.ts';
@@ -16,6 +12,12 @@ import { identify } from '../../../observe/inventory/inventory.ts';
 import { published } from '../../../observe/inventory/published.ts';
 import { machineNamed, specOfUnlisted, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { confirmText, wordOf } from '../consent/consent.ts';
+import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
+import { whyNoLease } from '../engine/run-lease.ts';
 import {
   consentsOf,
   violationsOf,
@@ -24,16 +26,15 @@ import {
   type Violation,
 } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
+import { publishConsents } from '../plan/pulled-images.ts';
+import { coverSystemDisks } from '../plan/system-disks.ts';
 import { unattendedPart } from '../plan/unattended.ts';
+import { withPrecautions } from '../precautions/precautions.ts';
 import { fleetOf, type PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
+import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunParts } from './operation.ts';
-import { whyNoLease } from '../engine/run-lease.ts';
-import { withPrecautions } from '../precautions/precautions.ts';
-import { operationGuard, type BundleGuard } from './bundle-guard.ts';
-import { coverSystemDisks } from '../plan/system-disks.ts';
-import { publishConsents } from '../plan/pulled-images.ts';
 
 export async function readOperation<Facts>(
   parts: RunParts,
@@ -182,5 +183,5 @@ export function withRefusals(reading: Reading): Plan {
 
 function wouldBeRefused({ message, hint }: { readonly message: string; readonly hint?: string | undefined }): Finding {
   const text = `this would be refused: ${message}`;
-  return { severity: 'warning', rule: 'would-be-refused', message: text, ...optional('hint', hint) };
+  return { ...byRule('would-be-refused'), message: text, ...optional('hint', hint) };
 }

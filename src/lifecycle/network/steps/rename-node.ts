@@ -19,6 +19,7 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { admit, changeText, storeForBoot } from '../../config/index.ts';
@@ -198,5 +199,5 @@ function boundVolumes(
 
 function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
   const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
-  return bound === undefined ? [] : [{ severity: 'warning', rule: 'volumes-bound', ...bound }];
+  return bound === undefined ? [] : [{ ...byRule('volumes-bound'), ...bound }];
 }
