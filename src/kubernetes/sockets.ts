@@ -1,17 +1,13 @@
-/**
- * The port over TLS sockets with a client certificate. Plain `node:https`: few kinds are read, and loading a whole
- * Kubernetes client for them costs half a second of every start.
- */
-import type { IncomingMessage } from 'node:http';
-import { Agent, request, type AgentOptions } from 'node:https';
-import { isIP } from 'node:net';
-import type { Duplex } from 'node:stream';
-import { checkServerIdentity, connect } from 'node:tls';
+/** The Kubernetes port over HTTPS with a client certificate. A whole Kubernetes client would add half a second to every start. */
+import type { Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { IchorError } from '../base/errors.ts';
+import { HttpClient, type HttpResponse } from '../base/http-client.ts';
 import { withDeadline, type Clock } from '../base/system.ts';
-import { socketKey, type Dialer, type ProxyRoutes } from '../base/world.ts';
+import { startTls } from '../base/tls.ts';
+import { connectDirectly } from '../base/tunnel.ts';
+import { socketKey, type Dialer, type SocketAddress } from '../base/world.ts';
 import type { KubernetesConnector, KubernetesCredentials, KubernetesTarget } from './port.ts';
 import { createKubernetesConnector } from './session.ts';
 import type { KubernetesReply, KubernetesTransport } from './transport.ts';
@@ -34,55 +30,45 @@ export function openSockets(
   credentials: KubernetesCredentials,
   { clock, dialer }: SocketConnectorOptions,
 ): KubernetesTransport {
-  const options: AgentOptions = {
-    keepAlive: true,
-    maxSockets: SOCKETS,
-    ca: credentials.caPem,
-    cert: credentials.certPem,
-    key: credentials.keyPem,
-    // The identity of the spec, not of the socket that is dialled; an address is no server name (RFC 6066).
-    servername: isIP(target.host) === 0 ? target.host : '',
-    checkServerIdentity: (_dialled, certificate) => checkServerIdentity(target.host, certificate),
+  const authority = socketKey(target.host, target.port);
+  const dial = (): SocketAddress => {
+    const address = dialer.dial(target.host, target.port);
+    if (address !== undefined) return address;
+    throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing is there`);
   };
-  const closed = new AbortController();
+  const tls = {
+    host: target.host,
+    options: { ca: credentials.caPem, cert: credentials.certPem, key: credentials.keyPem },
+  };
+  const clients = new Map<string, HttpClient>();
+  const clientFor = (address: SocketAddress): HttpClient => {
+    const key = socketKey(address.host, address.port);
+    const connect = async (signal: AbortSignal): Promise<Socket> =>
+      startTls(await openSocket(address, { clock, dialer }, signal), tls, signal);
+    const client = clients.get(key) ?? new HttpClient({ authority, connect, keepsAlive: true });
+    clients.set(key, client);
+    return client;
+  };
   const turns = new SocketTurns();
-  let agent: Agent | undefined;
   return {
-    async send({ method, path, body, contentType }, signal, onProgress) {
-      const socket = dialer.dial(target.host, target.port);
-      const server = socketKey(target.host, target.port);
-      if (socket === undefined) throw new IchorError('unreachable', `Kubernetes API at ${server}: nothing is there`);
-      const { proxies } = dialer;
-      agent ??=
-        proxies === undefined
-          ? new Agent(options)
-          : tunnelAgent(options, { proxies, socket, clock, closed: closed.signal });
-      const call = {
-        ...socket,
-        method,
-        path,
-        agent,
-        signal,
-        headers: { ...credentials.headers, ...headersOf(body, contentType), host: server },
+    async send({ method, path, body, contentType = 'application/json' }, signal, onProgress) {
+      // A simulated VIP moves to another socket, while connections to the old one stay open.
+      const client = clientFor(dial());
+      const headers = {
+        ...credentials.headers,
+        accept: 'application/json',
+        'accept-encoding': 'gzip',
+        ...(body !== undefined && { 'content-type': contentType }),
       };
-      return turns.run(signal, onProgress, async (onData) => {
-        const response = await new Promise<IncomingMessage>((resolve, reject) => {
-          // A request that has no socket yet does not end with its signal.
-          signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-          // A dead kept-alive socket must not be met again: the agent drops it on error.
-          request(call, resolve).on('error', reject).end(body);
-        });
-        return readReply(response, onData);
-      });
+      return turns.run(signal, onProgress, async (onData) =>
+        readReply(await client.send({ method, path, headers, body, onData }, signal)),
+      );
     },
-    close() {
-      closed.abort();
-      agent?.destroy();
-    },
+    close: () => clients.forEach((client) => client.close()),
   };
 }
 
-/** A call that waits for one of the sockets is not late while the server answers others. */
+/** Limits the calls in flight. A queued call does not time out while the server is answering others. */
 class SocketTurns {
   readonly #waiting = new Set<{ readonly start: () => void; readonly onProgress: () => void }>();
   #free = SOCKETS;
@@ -119,52 +105,23 @@ class SocketTurns {
   }
 }
 
-interface Tunnel {
-  readonly proxies: ProxyRoutes;
-  readonly socket: KubernetesTarget;
-  readonly clock: Clock;
-  readonly closed: AbortSignal;
+function openSocket(
+  address: SocketAddress,
+  { clock, dialer }: SocketConnectorOptions,
+  signal: AbortSignal,
+): Promise<Socket> {
+  if (dialer.proxies === undefined) return connectDirectly(address, signal);
+  const deadline = withDeadline(clock, TUNNEL_MS, signal);
+  return dialer.proxies.connect(address, deadline.signal).finally(() => deadline.dispose());
 }
 
-function tunnelAgent(options: AgentOptions, { proxies, socket, clock, closed }: Tunnel): Agent {
-  const createConnection = (_: unknown, done: (error: unknown, stream?: Duplex) => void): void => {
-    const deadline = withDeadline(clock, TUNNEL_MS, closed);
-    proxies
-      .connect(socket, deadline.signal)
-      .finally(() => deadline.dispose())
-      .then((tunnel) => connect({ ...options, socket: tunnel }))
-      .then((stream) => done(null, stream), done);
-  };
-  return Object.assign(new Agent(options), { createConnection });
-}
-
-async function readReply(response: IncomingMessage, onData: () => void): Promise<KubernetesReply> {
-  const { statusCode = 0, headers } = response;
-  const chunks: Buffer[] = [];
-  onData();
-  await new Promise((resolve, reject) => {
-    response.on('error', reject).on('end', resolve);
-    response.on('data', (chunk: Buffer) => {
-      chunks.push(chunk);
-      onData();
-    });
-  });
-  const sent = Buffer.concat(chunks);
+async function readReply({ status, headers, body: sent }: HttpResponse): Promise<KubernetesReply> {
   const body = headers['content-encoding'] === 'gzip' ? await promisify(gunzip)(sent) : sent;
   // kube-apiserver writes seconds, never a date.
   const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0];
   return {
-    status: statusCode,
+    status,
     body: body.toString('utf8'),
     ...(seconds !== undefined && { retryAfterMs: Number(seconds) * 1_000 }),
   };
-}
-
-function headersOf(
-  body: string | undefined,
-  contentType = 'application/json',
-): Readonly<Record<string, string | number>> {
-  const accept = { accept: 'application/json', 'accept-encoding': 'gzip' };
-  if (body === undefined) return accept;
-  return { ...accept, 'content-type': contentType, 'content-length': Buffer.byteLength(body) };
 }

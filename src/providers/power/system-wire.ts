@@ -3,14 +3,15 @@ import { execFile } from 'node:child_process';
 import { constants } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { request as sendRequest } from 'node:http';
-import { connect as connectTcp, isIP, type Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { IchorError } from '../../base/errors.ts';
+import { HttpClient } from '../../base/http-client.ts';
+import { startTls } from '../../base/tls.ts';
+import { connectDirectly } from '../../base/tunnel.ts';
 import { socketKey } from '../../base/world.ts';
 import { isInside } from '../../spec/ip.ts';
-import type { HttpReply, HttpRequest, PowerWire, ProgramResult, Trust } from './wire.ts';
+import type { HttpReply, HttpRequest, PowerWire, ProgramResult } from './wire.ts';
 
 export interface ProgramPlace {
   readonly cwd: string;
@@ -31,62 +32,31 @@ export function createSystemWire(place: ProgramPlace): PowerWire {
 
 /** One connection for each request: the web servers of BMCs choke on keep-alive. */
 async function http(request: HttpRequest, signal: AbortSignal): Promise<HttpReply> {
-  const { host, port, tls } = request;
-  const socket = tls === undefined ? connectTcp({ host, port }) : openTls(request, tls);
-  try {
-    await once(socket, tls === undefined ? 'connect' : 'secureConnect', { signal });
-    if (tls !== undefined && 'authorized' in socket) verify(socket, tls);
-    return await exchange(socket, request, signal);
-  } finally {
-    socket.on('error', () => undefined).destroy();
-  }
+  const { host, port, tls, method, path, headers = {}, body } = request;
+  const authority = socketKey(host, port).replace(tls === undefined ? /:80$/ : /:443$/, '');
+  const client = new HttpClient({ authority, connect: (attempt) => connect(request, attempt) });
+  // PiKVM reports a download line by line, and only the end matters.
+  const response = await client.send({ method, path, headers, body, keptBytes: LONGEST_ANSWER }, signal);
+  return { status: response.status, headers: response.headers, body: response.body.toString() };
 }
 
-function openTls({ host, port }: HttpRequest, { caPem, isLegacy }: Trust): TLSSocket {
-  return connectTls({
-    host,
-    port,
-    // `verify` decides, with more to say than a code.
-    rejectUnauthorized: false,
-    servername: isIP(host) === 0 ? host : '',
-    ...(caPem !== undefined && { ca: caPem }),
-    ...(isLegacy === true && {
-      minVersion: 'TLSv1',
-      ciphers: 'DEFAULT@SECLEVEL=0',
-      secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
-    }),
-  });
+const LEGACY_TLS = {
+  minVersion: 'TLSv1',
+  ciphers: 'DEFAULT@SECLEVEL=0',
+  secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
+} as const;
+
+async function connect({ host, port, tls }: HttpRequest, signal: AbortSignal): Promise<Socket> {
+  const socket = await connectDirectly({ host, port }, signal);
+  if (tls === undefined) return socket;
+  const { caPem, isLegacy, fingerprint, isInsecure } = tls;
+  const options = { ...(caPem !== undefined && { ca: caPem }), ...(isLegacy === true && LEGACY_TLS) };
+  return startTls(socket, { host, options, trust: { fingerprint, isInsecure, refusal } }, signal);
 }
 
-function verify(socket: TLSSocket, { fingerprint, isInsecure = false }: Trust): void {
-  const shown = socket.getPeerX509Certificate()?.fingerprint256 ?? '';
-  const isPinned = fingerprint !== undefined;
-  if (isPinned ? shown.replaceAll(':', '').toLowerCase() === fingerprint : isInsecure || socket.authorized) return;
-  const why = isPinned
-    ? 'its certificate does not have the `fingerprint` of the file'
-    : `its certificate is not trusted (${String(socket.authorizationError)})`;
-  throw new IchorError('identity-mismatch', `${why}; the password was not sent`, {
+function refusal(shown: string, why = 'its certificate does not have the `fingerprint` of the file'): Error {
+  return new IchorError('identity-mismatch', `${why}; the password was not sent`, {
     hint: `It showed ${shown}. If the device's own web page shows the same, write that as its \`fingerprint\`, or name its authority as \`ca\`.`,
-  });
-}
-
-function exchange(socket: Socket, request: HttpRequest, signal: AbortSignal): Promise<HttpReply> {
-  const { host, port, method, path, body = '' } = request;
-  const authority = socketKey(host, port).replace(request.tls === undefined ? /:80$/ : /:443$/, '');
-  const length = method === 'GET' ? {} : { 'content-length': Buffer.byteLength(body) };
-  const headers = { ...request.headers, ...length, host: authority, connection: 'close' };
-  return new Promise((resolve, reject) => {
-    const sent = sendRequest({ method, path, headers, signal, createConnection: () => socket }, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('error', reject);
-      // PiKVM reports a download line by line: only the end matters.
-      response.on('data', (chunk: string) => (text = (text + chunk).slice(-LONGEST_ANSWER)));
-      response.on('end', () => {
-        const named = Object.entries(response.headers).map(([name, value]) => [name, String(value)]);
-        resolve({ status: response.statusCode ?? 0, headers: Object.fromEntries(named), body: text });
-      });
-    });
-    sent.on('error', reject).end(body);
   });
 }
 

@@ -1,0 +1,144 @@
+/**
+ * The HTTP client for the APIs of Kubernetes, Proxmox and power devices, on undici. The caller opens each connection, so it chooses the route
+ * and verifies the server before any credential is sent.
+ */
+import type { Socket } from 'node:net';
+import type { Client, Dispatcher } from 'undici';
+
+export interface HttpServer {
+  /** The value of the Host header. */
+  readonly authority: string;
+  /** `signal` aborts only the attempt. */
+  connect(signal: AbortSignal): Promise<Socket>;
+  /** Default: one connection for each request. */
+  readonly keepsAlive?: boolean;
+}
+
+export interface HttpCall {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | undefined;
+  /** A longer response loses its beginning. */
+  readonly keptBytes?: number;
+  /** Called for the headers, and for each chunk of the body. */
+  readonly onData?: () => void;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly reason: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Buffer;
+}
+
+interface Connection {
+  readonly client: Client;
+  readonly closed: AbortController;
+}
+
+/** Callers set deadlines by their signals. */
+const TIMEOUTS = { headersTimeout: 0, bodyTimeout: 0, keepAliveTimeout: 600_000 };
+
+/** Each request in flight has its own connection. A connection on which a request failed is never used again. */
+export class HttpClient {
+  readonly #server: HttpServer;
+  readonly #open = new Set<Connection>();
+  readonly #idle: Connection[] = [];
+
+  constructor(server: HttpServer) {
+    this.#server = server;
+  }
+
+  async send(call: HttpCall, signal: AbortSignal): Promise<HttpResponse> {
+    const { authority, keepsAlive = false } = this.#server;
+    const connection = this.#idle.pop() ?? (await this.#create());
+    const drop = (): void => this.#drop(connection);
+    signal.addEventListener('abort', drop, { once: true });
+    try {
+      signal.throwIfAborted();
+      const response = await exchange(
+        connection.client,
+        { ...call, headers: { ...call.headers, host: authority } },
+        !keepsAlive,
+      );
+      if (keepsAlive && this.#open.has(connection)) this.#idle.push(connection);
+      else drop();
+      return response;
+    } catch (reason) {
+      drop();
+      throw signal.aborted ? signal.reason : withSystemCode(reason);
+    } finally {
+      signal.removeEventListener('abort', drop);
+    }
+  }
+
+  close(): void {
+    this.#idle.length = 0;
+    for (const connection of this.#open) this.#drop(connection);
+  }
+
+  async #create(): Promise<Connection> {
+    // undici takes 70 ms to load, and many commands send no request.
+    const undici = await import('undici');
+    const closed = new AbortController();
+    // undici never dials this origin.
+    const client = new undici.Client('http://server.invalid', {
+      ...TIMEOUTS,
+      connect: (_, done) =>
+        void this.#server.connect(closed.signal).then(
+          (socket) => done(null, socket),
+          (reason) => done(reason, null),
+        ),
+    });
+    const connection = { client, closed };
+    this.#open.add(connection);
+    return connection;
+  }
+
+  #drop(connection: Connection): void {
+    if (!this.#open.delete(connection)) return;
+    void connection.client.destroy();
+    connection.closed.abort();
+  }
+}
+
+function exchange(client: Dispatcher, call: HttpCall, reset: boolean): Promise<HttpResponse> {
+  const { method, path, headers, body = null, keptBytes = Infinity, onData } = call;
+  const chunks: Buffer[] = [];
+  let size = 0;
+  let head: Omit<HttpResponse, 'body'>;
+  return new Promise((resolve, reject) => {
+    client.dispatch(
+      { method, path, headers, body, reset, idempotent: false },
+      {
+        // undici recognizes this form of handler by this method.
+        onRequestStart: () => undefined,
+        onResponseStart(_, status, received, reason = '') {
+          head = {
+            status,
+            reason,
+            headers: Object.fromEntries(Object.entries(received).map(([name, value]) => [name, String(value)])),
+          };
+          onData?.();
+        },
+        onResponseData(_, chunk) {
+          chunks.push(chunk);
+          size += chunk.length;
+          while (size - (chunks[0]?.length ?? 0) > keptBytes) size -= chunks.shift()?.length ?? 0;
+          onData?.();
+        },
+        onResponseEnd: () => resolve({ ...head, body: Buffer.concat(chunks) }),
+        onResponseError: (_, reason) => reject(reason),
+      },
+    );
+  });
+}
+
+const CLOSED_EARLY = ['UND_ERR_SOCKET', 'UND_ERR_DESTROYED', 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH'];
+
+/** Callers classify failures by the operating system's codes. */
+function withSystemCode(reason: unknown): unknown {
+  if (!(reason instanceof Error && 'code' in reason && CLOSED_EARLY.includes(String(reason.code)))) return reason;
+  return Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
+}
