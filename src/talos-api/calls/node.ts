@@ -193,13 +193,12 @@ function figureCalls(
 ): Pick<NodeCalls, 'version' | 'memory' | 'hostname' | 'time'> {
   return {
     async version(options) {
-      const reply = await ask(caller, {
+      const { version, platform } = await ask(caller, {
         call: 'Version',
         deadlineMs: DEADLINES_MS.read,
         options,
         run: (wire) => machine.version({}, wire),
       });
-      const { version, platform } = reply;
       if (version === undefined) throw new TalosApiError('failed', 'Version: the answer holds no version');
       return {
         tag: version.tag,
@@ -209,13 +208,12 @@ function figureCalls(
       };
     },
     async memory(options) {
-      const reply = await ask(caller, {
+      const { meminfo } = await ask(caller, {
         call: 'Memory',
         deadlineMs: DEADLINES_MS.read,
         options,
         run: (wire) => machine.memory({}, wire),
       });
-      const { meminfo } = reply;
       return {
         totalBytes: toNumber(meminfo?.memtotal ?? 0n) * 1024,
         availableBytes: toNumber(meminfo?.memavailable ?? 0n) * 1024,
@@ -233,13 +231,12 @@ function figureCalls(
     async time(request, options) {
       const service = caller.client(TimeService);
       const server = request?.server;
-      const reply = await ask(caller, {
+      const answer = await ask(caller, {
         call: 'Time',
         deadlineMs: DEADLINES_MS.read,
         options,
         run: (wire) => (server === undefined ? service.time({}, wire) : service.timeCheck({ server }, wire)),
       });
-      const answer = reply;
       if (answer.localtime === undefined || answer.remotetime === undefined)
         throw new TalosApiError('failed', 'Time: the answer holds no times');
       return {
