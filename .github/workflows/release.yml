@@ -27,7 +27,7 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci
       - name: Build and test the executable
-        run: npx vitest run test/e2e/binary.test.ts
+        run: ICHOR_TEST_BINARY=1 npx vitest run test/e2e/binary.test.ts
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.runner }}

@@ -5,13 +5,11 @@ import { specOf } from '../../bench/simulated-cluster.ts';
 import { VERSION } from '../../src/cli/version.ts';
 import { buildBinary } from '../support/binary.ts';
 import { Sandbox, startSimulator } from '../support/cli.ts';
-import { noteSkip } from '../support/real.ts';
 
 const NOBODY = 65_534;
-const isSkipped = process.config.variables.node_shared_openssl && process.env['CI'] !== 'true';
-if (isSkipped) noteSkip('the single executable needs a Node.js from nodejs.org');
 
-describe.skipIf(isSkipped)('the single executable', () => {
+// The build takes half a minute, so it runs on request, and for each release.
+describe.runIf(process.env['ICHOR_TEST_BINARY'] === '1')('the single executable', () => {
   let sandbox: Sandbox;
 
   beforeAll(async () => {
