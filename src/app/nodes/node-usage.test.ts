@@ -10,7 +10,12 @@ test.each([
   ['Evicted', { phase: 'Failed', reason: 'Evicted' }, {}],
   ['Terminating', { phase: 'Running' }, { deletionTimestamp: '2030-01-01T00:00:00Z' }],
 ])('a pod is listed as %s for the status %j', (reason, status, more) => {
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', namespace: 'b', ...more }, status };
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a', namespace: 'b', uid: 'u', resourceVersion: '1', ...more },
+    status,
+  };
 
   expect(unreadyPod(pod, [], Date.parse('2030-01-02'))?.reason).toBe(reason);
 });

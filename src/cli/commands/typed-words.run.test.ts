@@ -19,7 +19,7 @@ const WRONG: readonly Case[] = [
   [['plan', '--file'], 1, ['--file needs a value']],
   [['plan', '--file', 'a', '--file', 'b'], 1, ['--file is given twice']],
   [['plan', '--output', 'xml'], 1, ['--output: expected text or json or markdown, got "xml"']],
-  [['plan', '--at', 'cp-1'], 1, ['--at: expected NODE=IP, got "cp-1"']],
+  [['plan', '--at', 'cp-1'], 1, ['--at: expected NODE=IP or NODE=DNS-NAME, got "cp-1"']],
   [['plan', '--node', 'cp-9'], 1, ['no node cp-9', 'cp-1']],
   [['config', 'validate', 'nope'], 1, ['nope cannot be read: there is no such file']],
   [['plan', '--world', 'nope'], 1, ['nope cannot be read: there is no such file', 'ichor sim']],
