@@ -1,4 +1,4 @@
-/** The files that one machine must fetch and run when it boots from the network, and their places on the server. Pure. */
+/** The files that a machine fetches and runs when it boots from the network, and their paths on the server. Pure. */
 import { HALT_ARGUMENT, mediaOf } from '../catalog/boot.ts';
 import { commandLine, keyOf } from '../catalog/kernel-args/kernel-args.ts';
 import { IchorError } from '../base/errors.ts';
@@ -9,7 +9,7 @@ import { isTrustedRoot } from './http/kernel-arguments.ts';
 import { commandEndIn } from './ipxe/words.ts';
 
 export interface NetbootImage {
-  /** By version, schematic and platform: one folder, one profile. */
+  /** Built from the version, schematic and platform. Each id has one folder and one profile. */
   readonly id: string;
   readonly title: string;
   readonly talos: string;
@@ -31,25 +31,25 @@ export interface BootTarget {
   readonly macs: readonly string[];
   readonly uuid?: string;
   readonly serial?: string;
-  /** The address that a DHCP server must always give it. */
+  /** The machine's DHCP reservation. */
   readonly reserved?: string;
   readonly usesHttpBoot: boolean;
   readonly image: NetbootImage;
 }
 
-/** x86 and arm64 kernels cut the line off there, without a word. */
+/** x86 and arm64 kernels silently truncate a longer command line. */
 const LONGEST_COMMAND_LINE = 2048;
 
 export interface BootArguments {
-  /** The factory's own, where they were asked for; else they are computed. */
+  /** The kernel arguments from the Image Factory. If absent, they are computed locally. */
   readonly args?: readonly string[];
-  /** Those that lead to a config server (`http/kernel-arguments.ts`): they hold no secret. */
+  /** Arguments that point to a config server (`http/kernel-arguments.ts`). They hold no secret. */
   readonly config?: readonly string[];
 }
 
 export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = [] }: BootArguments = {}): BootTarget {
   const { macs, uuid, serial } = node.identity;
-  // On the command line the address stays private, and nodes share their kernel. A UKI has it built in.
+  // Passing META on the command line keeps the address private and lets nodes share a kernel. A UKI has META built in.
   const own = [...(args ?? computedArgs(node, image)), ...metaKernelArgs(node.meta ?? [], image.talos)];
   for (const argument of own) refuseSecret(node.name, argument);
   const line = withinLimit(node.name, [...own, ...config]);
@@ -64,7 +64,7 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
   };
 }
 
-/** The same, told to ask a config server (`http/kernel-arguments.ts`), unless its image does so already. */
+/** Adds the arguments that point to a config server (`http/kernel-arguments.ts`), unless the image already names one. */
 export function askingForConfig(target: BootTarget, config: readonly string[]): BootTarget {
   const { image, node } = target;
   const more = isToldOfConfig(image) ? config.filter((argument) => !argument.startsWith('talos.config')) : config;
@@ -76,7 +76,7 @@ function withinLimit(node: string, line: readonly string[]): readonly string[] {
   if (length <= LONGEST_COMMAND_LINE) return line;
   throw new IchorError(
     'invalid-input',
-    `the kernel command line of ${node} has ${length} characters, and the kernel takes ${LONGEST_COMMAND_LINE}`,
+    `the kernel command line of ${node} has ${length} characters, but the limit is ${LONGEST_COMMAND_LINE}`,
     { hint: 'Leave arguments out, or put the static network into the config instead of META.' },
   );
 }
@@ -99,15 +99,15 @@ function netbootImage(plan: ImagePlan, args: readonly string[]): NetbootImage {
 }
 
 /**
- * iPXE knows no quotes: a word that means something to it would end the arguments, and begin a command. This holds for our scripts and for those
- * that matchbox writes of a profile.
+ * Rejects arguments that iPXE would interpret. iPXE has no quoting, so an operator would end the arguments and start a command, both in our
+ * scripts and in those that matchbox generates.
  */
 function bootArguments(args: readonly string[]): readonly string[] {
   for (const argument of args) {
     const word = commandEndIn(argument) ?? /\S*\$\{\S*/.exec(argument)?.[0];
     if (word === undefined) continue;
     throw new IchorError('invalid-input', `iPXE cannot pass on the kernel argument ${JSON.stringify(argument)}`, {
-      hint: `It would read ${JSON.stringify(word)} as its own. Leave it out, or build it into an image that boots by itself.`,
+      hint: `iPXE would interpret ${JSON.stringify(word)} as script syntax. Remove the argument, or build it into an image that boots by itself.`,
     });
   }
   return args;
@@ -120,13 +120,13 @@ function computedArgs(
   if (schematic === undefined)
     throw new IchorError(
       'invalid-input',
-      `the image of ${node.name} is named by its schematic id: which kernel arguments it has is known to the factory alone`,
+      `the image of ${node.name} is named by its schematic id, so only the factory knows its kernel arguments`,
       { hint: 'Add --download, which asks the factory.' },
     );
   return commandLine({ talos, platform, arch, medium: 'pxe', secureboot, extra: kernelArgs });
 }
 
-/** A user name, which may be a token, or a token among the values behind `?`. */
+/** Matches a URL with a user name (which may be a token) or a secret in its query string. */
 const SECRET_IN_URL = /:\/\/[^/@\s]+@|[?&][^=&\s]*(?:token|secret|passw)[^=&\s]*=/i;
 
 /** Anybody on the network can read scripts and profiles: they must not contain a config, a join token or a password. */
@@ -138,7 +138,7 @@ function refuseSecret(node: string, argument: string): void {
   if (!isConfig && !isSecret) return;
   throw new IchorError(
     'refused',
-    `the kernel argument ${key} of ${node} carries ${isConfig ? 'a machine config' : 'a secret'}, and what boots a machine is served to anybody who asks`,
+    `the kernel argument ${key} of ${node} carries ${isConfig ? 'a machine config' : 'a secret'}, but anybody on the network can read boot scripts`,
     {
       hint: 'Leave it out: the machine waits in maintenance, and `ichor apply` sends its config over the encrypted Talos API.',
     },
@@ -157,12 +157,12 @@ function hasSecretMeta(argument: string): boolean {
         /passphrase|privateKey|presharedKey/i.test(value),
     );
   } catch {
-    // Talos cannot read it either.
+    // Talos cannot decode this value either.
     return false;
   }
 }
 
-/** From a server's own text to the list: what `cmdline-…` of a factory holds. */
+/** Splits the content of a factory's `cmdline-…` file into arguments. */
 export function parseCommandLine(text: string): readonly string[] {
   return text
     .trim()

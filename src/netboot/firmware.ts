@@ -4,19 +4,19 @@
  */
 
 export interface FirmwareKind {
-  /** A word for tags and classes. */
+  /** The name used in DHCP tags and classes. */
   readonly name: string;
   readonly title: string;
   /** Client architectures of option 93. */
   readonly types: readonly number[];
-  /** dnsmasq's words for them. */
+  /** dnsmasq's names for these architectures. */
   readonly dnsmasq: readonly string[];
-  /** Under the TFTP root. */
+  /** The iPXE binary's path under the TFTP root. */
   readonly file: string;
   readonly arch: 'amd64' | 'arm64';
 }
 
-/** No IA32 UEFI: the x64 binaries that others hand out to it cannot run there. */
+/** IA32 UEFI is left out: it cannot run the x64 binaries that other servers hand it. */
 export const FIRMWARE: readonly FirmwareKind[] = [
   { name: 'bios', title: 'BIOS', types: [0], dnsmasq: ['x86PC'], file: 'undionly.kpxe', arch: 'amd64' },
   {
@@ -43,7 +43,7 @@ export const HTTP_FIRMWARE: readonly Pick<FirmwareKind, 'name' | 'types' | 'file
   { name: 'http-arm64', types: [19], file: 'arm64/snponly.efi', arch: 'arm64' },
 ];
 
-/** Existing firmware that cannot run Talos, for the message why it was not answered. */
+/** Names of firmware types that cannot run Talos, used to explain why a request was ignored. */
 const OTHERS: Readonly<Record<number, string>> = {
   6: '32-bit UEFI',
   10: '32-bit ARM UEFI',
@@ -64,7 +64,7 @@ export interface ClientFirmware {
   readonly file: string;
 }
 
-/** Undefined: no Talos runs there. */
+/** Returns undefined if the firmware cannot run Talos. */
 export function firmwareOf(type: number): ClientFirmware | undefined {
   const kind = [...FIRMWARE, ...HTTP_FIRMWARE].find(({ types }) => types.includes(type));
   if (kind === undefined) return undefined;

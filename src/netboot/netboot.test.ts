@@ -174,7 +174,7 @@ test.each([
 test('a command line that the kernel would cut off is refused, with its length', async () => {
   await expect(workerTarget({ kernelArgs: ['x='.padEnd(2000, 'y')] })).rejects.toMatchObject({
     code: 'invalid-input',
-    message: expect.stringMatching(/has 2\d\d\d characters, and the kernel takes 2048/),
+    message: expect.stringMatching(/has 2\d\d\d characters, but the limit is 2048/),
   });
 });
 

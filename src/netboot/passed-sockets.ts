@@ -1,6 +1,6 @@
-/** Descriptors of sockets that are open already, by what they are for; absent: the server opens the port itself. */
+/** File descriptors of already open sockets, by protocol. If one is absent, the server opens that port itself. */
 export interface PassedSockets {
-  /** UDP port 67, bound to one interface: broadcasts leave through that. */
+  /** UDP port 67, bound to the interface on which broadcasts are sent. */
   readonly dhcp?: number;
   /** UDP port 4011. */
   readonly proxydhcp?: number;

@@ -1,8 +1,8 @@
-/** Remembers what machines said lately. Anybody on the network may claim to be any number of machines: it keeps a limited number of them. */
+/** A map with expiry and a size limit, for data about machines. Anybody on the network can fake any number of machines. */
 export class Recent<Value> {
   readonly #keepMs: number;
   readonly #most: number;
-  /** The one that was set last is at the end. */
+  /** Entries in the order they were last set, oldest first. */
   readonly #entries = new Map<string, { readonly value: Value; readonly time: number }>();
 
   constructor(keepMs: number, most = 16_384) {

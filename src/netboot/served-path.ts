@@ -1,6 +1,6 @@
-/** Paths as firmware writes them, made into one form: never a way out of what is served. */
+/** Normalises a request path from firmware, and rejects directory traversal. */
 
-/** With `/` between its parts and none in front; undefined for what is no path here. */
+/** Returns a relative path with `/` separators, or undefined if the path is invalid. */
 export function servedPath(text: string): string | undefined {
   if (text.length > 500 || /\p{Cc}/u.test(text)) return undefined;
   const parts = text

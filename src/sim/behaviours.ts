@@ -1,6 +1,6 @@
 /**
- * The behaviours of the simulator, and how much of each is known to be Talos': `recorded` from real nodes, `read in source`, or `assumed`.
- * `ichor sim --explain` prints this, so that nobody mistakes an assumption for Talos.
+ * The simulator's behaviours, each marked with its evidence: `recorded` from real nodes, `read in source`, or `assumed`. `ichor sim --explain`
+ * prints them, so that nobody mistakes an assumption for real Talos behaviour.
  */
 
 import { ETCD_BEHAVIOURS } from './cluster/etcd-behaviours.ts';
@@ -63,7 +63,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'refused-label',
-    what: 'One label that a kubelet may not set keeps all labels of a worker from its Node.',
+    what: 'If a worker has one label that a kubelet may not set, none of its labels reach its Node.',
     mark: 'recorded',
     source: 'seen on real Talos 1.13.9',
   },
@@ -111,7 +111,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'follow-config',
-    what: 'A changed config restarts what it is about: the kubelet, a static pod, the service of an extension. A kubelet or static pod with an argument or feature gate that Ichor knows to be wrong for its version never becomes healthy; others are taken.',
+    what: 'A config change restarts the affected kubelet, static pod or extension service. A kubelet or static pod with an argument or feature gate that Ichor knows to be wrong for its version never becomes healthy; other arguments are accepted.',
     mark: 'read in source',
     source:
       'siderolabs/talos internal/app/machined/pkg/controllers: k8s/{kubelet_spec,kubelet_service,control_plane_static_pod}.go, runtime/extension_service.go',
@@ -125,7 +125,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'validation',
-    what: "A config is judged by the checks that bring-up runs into, not by all of Talos'.",
+    what: "Configs are validated only with those of Talos' checks that bring-up runs into.",
     mark: 'recorded',
     source: 'recordings 04-maintenance-apply-invalid; the rest is not checked',
   },
@@ -313,7 +313,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'time-check',
-    what: 'Time and TimeCheck answer when the node has a way out, and for a name a resolver; else they fail after 5 s.',
+    what: 'Time and TimeCheck answer if the node has an outbound route and, for a host name, a resolver. Otherwise they fail after 5 s.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/internal/server/v1alpha1/v1alpha1_time.go; texts of recordings 07',
   },
@@ -331,13 +331,13 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'images',
-    what: 'Every image exists that no Image Factory makes; a fault rule simulates a missing one. Pulls take the time of the table.',
+    what: 'Every image outside an Image Factory exists, unless a fault rule says that it is missing. Pulls take the configured latency.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
   {
     name: 'image-content',
-    what: 'An installer of a factory holds what its schematic says, another one what the world knows of its name; of an unknown one, nothing. `ichor sim` asks the cluster file when an image is pulled for the first time.',
+    what: 'A factory installer contains what its schematic lists. Other installers are looked up by name, and unknown ones are empty. `ichor sim` asks the cluster file when an image is pulled for the first time.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
@@ -374,7 +374,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'written-files',
-    what: 'A file that somebody writes below /var lies on the partition that is mounted there at that moment, and is seen while that is.',
+    what: 'A file written below /var is stored on the partition mounted there, and is visible only while that partition is mounted.',
     mark: 'assumed',
     source: 'as any Linux does it; no pod runs that could write',
   },

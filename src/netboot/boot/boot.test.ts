@@ -140,7 +140,10 @@ describe('the desk', () => {
       `kernel ${SERVER}/old initrd=initramfs.xz talos.platform=metal ||`,
     );
     isHere = false;
-    expect(served.scriptFor({ mac })).toMatchObject({ gives: 'hold', why: expect.stringContaining('is not here yet') });
+    expect(served.scriptFor({ mac })).toMatchObject({
+      gives: 'hold',
+      why: expect.stringContaining('not downloaded yet'),
+    });
   });
 
   it('wipes the disk of a node that is to be installed anew, and asks for no config meanwhile', () => {
@@ -165,7 +168,7 @@ describe('the desk', () => {
     const stranger = served.scriptFor({ mac: '02:00:00:00:00:99' }, new Map([['mac', 'x']]));
 
     expect(node.text).toContain('kernel /assets/k a=1 talos.config=https://10.0.4.2:8443/config ||');
-    expect(stranger).toMatchObject({ gives: 'talos', why: 'groups/g.json of matchbox is for it' });
+    expect(stranger).toMatchObject({ gives: 'talos', why: 'groups/g.json of matchbox matches it' });
     expect(stranger.text).not.toContain('talos.config');
     installed.add('cp-1');
     expect(served.scriptFor({ mac: '00:23:24:00:00:01' }, new Map([['mac', 'x']])).gives).toBe('disk');

@@ -1,6 +1,6 @@
 /**
- * Decides for each machine that asks what it boots: Talos in memory, its own disk, or nothing yet. DHCP and HTTP ask the same desk, so that a
- * machine hears the same thing at every stage of its boot.
+ * Decides what each machine boots: Talos in memory, its own disk, or nothing yet. DHCP and HTTP share this logic, so a machine gets the same
+ * answer at every stage of its boot.
  */
 import { visibleText } from '../../base/visible-text.ts';
 import { askingForConfig, type BootTarget } from '../boot-target.ts';
@@ -13,21 +13,21 @@ import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
 import type { DiskState } from './standing.ts';
 
 export interface BootDeskParts {
-  /** As the cluster file is now. */
+  /** The nodes of the current cluster file. */
   directory(): BootDirectory;
-  /** The content of its disk, as far as it is known. */
+  /** The last known state of the node's disk. */
   diskOf(node: string): DiskState;
-  /** What the disk of a node has that boots from the network at every start; undefined: it is not here yet. */
+  /** The image installed on a node that always boots from the network. Undefined if it is not downloaded yet. */
   diskTarget(node: BootNode): BootTarget | undefined;
-  /** The image of the file for a node with `isDeferred`; undefined: it is being fetched. */
+  /** The configured image of a node with `isDeferred`. Undefined while it is being downloaded. */
   deferredTarget(node: BootNode): BootTarget | undefined;
-  /** Kernel arguments that lead the node to its config; empty: it waits in maintenance. */
+  /** Kernel arguments that point the node to its config. If empty, the node waits in maintenance mode. */
   configArguments(node: string): readonly string[];
-  /** The profile of an existing matchbox folder for a machine, by the labels that the machine sends. */
+  /** Finds the matchbox profile that matches the labels a machine sends. */
   profileFor?(labels: ReadonlyMap<string, string>): MatchboxBoot | undefined;
-  /** Paths of iPXE's binaries that are there. */
+  /** Whether the iPXE binary at this path is available. */
   hasFile(path: string): boolean;
-  /** How machines are treated that are not in the file. */
+  /** How to treat machines that are not in the cluster file. */
   readonly unknown: 'hold' | 'ignore';
   /** `http://10.0.4.2:8080` */
   readonly server: string;
@@ -46,17 +46,17 @@ export interface BootDesk {
   planFor(client: BootClient): BootPlan;
   /** `labels`: everything that the machine reports about itself. */
   scriptFor(machine: BootingMachine, labels?: ReadonlyMap<string, string>): BootScript;
-  /** Every machine's first script: it leads to its own one. `isOffline`: it is `autoexec.ipxe`. */
+  /** The first script that every machine gets, which chains to the machine's own script. Set `isOffline` for `autoexec.ipxe`. */
   leadScript(isOffline?: boolean): string;
 }
 
-/** Long enough to write a machine into the file; a computer that strayed in starts from its disk after it. */
+/** Long enough to add a machine to the cluster file. After this time, an unknown machine boots from its disk. */
 const HOLD_MS = 10 * 60_000;
-/** A machine that was away as long as this waits from the beginning. */
+/** A machine's hold timer restarts after it has been silent for this long. */
 const FORGET_MS = 60 * 60_000;
 
 export function createBootDesk(parts: BootDeskParts): BootDesk {
-  /** Since when they wait. */
+  /** The time at which each held machine started waiting. */
   const held = new Recent<number>(FORGET_MS);
   const textOf = createScriptWriter(parts.server);
   const [lead, offlineLead] = [leadTo(parts.server), leadTo(parts.server, true)];
@@ -96,9 +96,9 @@ export function createBootDesk(parts: BootDeskParts): BootDesk {
       const { why } = found;
       if (profile !== undefined) {
         const text = profileScript(profile, [], parts.server);
-        return { gives: 'talos', why: `groups/${visibleText(profile.group)}.json of matchbox is for it`, text };
+        return { gives: 'talos', why: `groups/${visibleText(profile.group)}.json of matchbox matches it`, text };
       }
-      // A router or a stick has led it here.
+      // A router or a USB stick sent this unknown machine here.
       if (parts.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
       if (parts.now() - heldSince(machine) >= HOLD_MS)
         return { gives: 'disk', why: `${why}, and has waited long enough`, text: diskScript(why) };
@@ -115,14 +115,14 @@ function orderFor(parts: BootDeskParts, node: BootNode): Order {
   if (disk === 'from-network')
     return { gives: 'talos', target, args: parts.configArguments(name), why: `it is ${name}` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
-  // Its config is on its disk, where Talos looks first.
+  // No config arguments are needed: Talos reads the config from the disk first.
   const own = parts.diskTarget(node);
   return own === undefined
-    ? { gives: 'hold', why: `the Talos that ${name} has on its disk is not here yet` }
+    ? { gives: 'hold', why: `the Talos image installed on ${name} is not downloaded yet` }
     : { gives: 'talos', target: own, args: [], why: `${name} has ${own.image.talos} on its disk`, isInstalled: true };
 }
 
-/** A profile replaces the image of the file, but not to wipe a disk; and it may have been removed since the start. */
+/** Resolves a deferred node's image if it is needed after all: to wipe the disk, or because the matchbox profile that replaced it was removed. */
 function withFiles(parts: BootDeskParts, node: BootNode, order: Order, profile: MatchboxBoot | undefined): Order {
   if (node.isDeferred !== true || !('target' in order) || (profile !== undefined && order.gives === 'talos'))
     return order;
@@ -132,7 +132,7 @@ function withFiles(parts: BootDeskParts, node: BootNode, order: Order, profile: 
     : { ...order, target };
 }
 
-/** A group of matchbox names the card that the file lists, whichever one the machine has booted from. */
+/** Uses the MAC listed in the cluster file for matchbox group matching, whichever NIC the machine booted from. */
 function withListedCard(
   labels: ReadonlyMap<string, string>,
   { macs }: BootNode,
@@ -142,26 +142,26 @@ function withListedCard(
   return listed === undefined ? labels : new Map(labels).set('mac', listed);
 }
 
-/** What a machine of the file is told. */
+/** The boot instruction for a node in the cluster file. */
 type Order =
   | { readonly gives: 'disk' | 'hold'; readonly why: string }
   | {
       readonly gives: 'talos' | 'wipe';
       readonly target: BootTarget;
-      /** Besides those of the image. */
+      /** Kernel arguments in addition to the image's own. */
       readonly args: readonly string[];
       readonly why: string;
-      /** It runs what its disk has, and nothing else. */
+      /** True if the node must boot the same image as is installed on its disk. */
       readonly isInstalled?: true;
     };
 
-/** A rack asks for the same scripts again and again: each is written once. */
+/** Caches generated scripts, since machines request the same ones repeatedly. */
 function createScriptWriter(server: string): (order: Order, profile: MatchboxBoot | undefined) => string {
   const written = new WeakMap<BootTarget, Map<string, string>>();
   return (order, profile) => {
     if (!('target' in order)) return order.gives === 'disk' ? diskScript(order.why) : holdScript(order.why, server);
     const { gives, target, args, isInstalled = false } = order;
-    // How far a machine has come that is to wipe its disk is seen by the names of our own files.
+    // A wipe never uses the profile, because its progress is tracked by the names of our own files.
     if (profile !== undefined && gives !== 'wipe' && !isInstalled) return profileScript(profile, args, server);
     const ofTarget = written.get(target) ?? new Map<string, string>();
     const key = `${isInstalled} ${args.join(' ')}`;
@@ -172,12 +172,15 @@ function createScriptWriter(server: string): (order: Order, profile: MatchboxBoo
   };
 }
 
-/** Talos wipes its disk at every boot as long as this is there, so that it is served once. */
+/** Talos wipes its disk on every boot with this argument, so it is served only once. */
 const WIPE_ARGUMENT = 'talos.experimental.wipe=system';
 
 const SERVED_BY = 'served by `ichor serve netboot`';
 
-/** Such firmware would refuse an unsigned iPXE; where iPXE runs all the same, its script names the same image. */
+/**
+ * The UKI to boot directly, since Secure Boot firmware would reject an unsigned iPXE. If iPXE is already running, its script names the same
+ * image.
+ */
 function signedImage(target: BootTarget, { firmware, ipxe }: BootClient): string | undefined {
   const { files } = target.image;
   return files.kind === 'uki' && !firmware.isBios && ipxe === undefined ? files.uki : undefined;

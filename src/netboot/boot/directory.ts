@@ -1,15 +1,12 @@
-/**
- * Finds the node of a machine and its image, by the identity that the machine reports. Built once for a cluster file; each question is a
- * look into a map.
- */
+/** Finds a machine's node and image by the identity that the machine reports. The index is built once per cluster file. */
 import { whyMacIsShared, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import type { BootTarget } from '../boot-target.ts';
 
-/** The known facts about a machine before Talos runs on it: at first one MAC and the UUID, from iPXE on the rest. */
+/** A machine's identity before Talos runs. Firmware reports one MAC and the UUID; iPXE adds the rest. */
 export interface BootingMachine {
-  /** Of the card that boots. */
+  /** The MAC of the boot NIC. */
   readonly mac?: string;
-  /** Of its other cards, as far as iPXE knows them. */
+  /** The MACs of the other NICs that iPXE detects. */
   readonly otherMacs?: readonly string[];
   readonly uuid?: string;
   readonly serial?: string;
@@ -21,9 +18,9 @@ export interface BootNode {
   readonly uuid?: string;
   readonly serial?: string;
   readonly target: BootTarget;
-  /** It boots from the network at every start, also once it is installed. */
+  /** True if the node always boots from the network, even after installation. */
   readonly isPersistent?: boolean;
-  /** A profile of matchbox is for it: the files of `target` are fetched only if they come to be needed. */
+  /** True if a matchbox profile covers the node, so the files of `target` are downloaded only on demand. */
   readonly isDeferred?: boolean;
 }
 
@@ -53,7 +50,7 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
   };
 }
 
-/** A card that was moved to another machine, or a MAC that was mistyped: the wrong machine must not become this node. */
+/** Detects a moved NIC or a mistyped MAC, so that the wrong machine does not become this node. */
 function contradiction(
   { name, ...node }: BootNode,
   { uuid, serial }: { readonly uuid: string | undefined; readonly serial: string | undefined },

@@ -1,6 +1,6 @@
 /**
- * Which Talos the disk of a node boots, for nodes that boot from the network at every start: the boot server has to give them the same. What runs
- * says it, until the disk is written anew: only machined's log has it. Pure.
+ * Tracks the Talos image installed on nodes that always boot from the network, because the boot server must serve the same image. It is the
+ * running image until the disk is rewritten, which only machined's log reveals. Pure.
  */
 import * as z from 'zod';
 
@@ -9,21 +9,21 @@ const diskImage = z.object({ talos: z.string(), schematic: z.string() });
 export type DiskImage = z.infer<typeof diskImage>;
 
 export const diskImages = z.object({
-  /** The boot entry that counts. */
+  /** The active boot entry. */
   current: diskImage,
-  /** The other one, where it is known. */
+  /** The fallback boot entry, if known. */
   before: diskImage.optional(),
-  /** The boot in which the disk was written; absent: `current` was seen to run. */
+  /** The id of the boot during which the disk was written. Absent once `current` has been observed running. */
   writtenIn: z.string().optional(),
-  /** It was started since then, and never seen to run. */
+  /** True if the written image was started but never observed running. */
   isTried: z.boolean().optional(),
 });
 
 export type DiskImages = z.infer<typeof diskImages>;
 
-/** `bootId`: of the boot in which it runs. */
+/** Records that `image` is running in the boot `bootId`. */
 export function afterRunning(known: DiskImages | undefined, image: DiskImage, bootId: string): DiskImages {
-  // What was written since then takes effect with the next boot.
+  // An image written during this boot only takes effect at the next one.
   if (known?.writtenIn === bootId) return known;
   if (known !== undefined && isSameImage(known.current, image)) return withBefore(image, known.before);
   return withBefore(image, known?.current);
@@ -34,19 +34,19 @@ export function afterWriting(known: DiskImages, image: DiskImage, bootId: string
   return { ...withBefore(image, before), writtenIn: bootId };
 }
 
-/** Both boot entries stay; the other one counts. */
+/** Swaps the active and fallback boot entries. */
 export function afterReverting(known: DiskImages, bootId: string): DiskImages {
   return known.before === undefined ? known : { ...withBefore(known.before, known.current), writtenIn: bootId };
 }
 
-/** What was written is being started, from the disk or by a boot server. */
+/** Records an attempt to start the newly written image, from the disk or from a boot server. */
 export function afterStart(known: DiskImages): DiskImages {
   return known.writtenIn === undefined ? known : { ...known, isTried: true };
 }
 
 /**
- * What to give it now. A new image that was started and never seen to run did not come up: Talos then goes back to the boot entry of before, and
- * it would fail for ever if it were given the new one again.
+ * Picks the image to serve. A new image that was started but never observed running failed to boot. Talos then reverts to the previous boot
+ * entry, and serving the new image again would fail forever.
  */
 export function imageToServe({ current, before, isTried }: DiskImages): DiskImage {
   return isTried === true && before !== undefined ? before : current;

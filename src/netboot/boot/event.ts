@@ -1,4 +1,4 @@
-/** The events of a boot server: a line each for a person, for NDJSON the same as data. None has a secret. */
+/** Boot server events, printed as text lines or NDJSON. They contain no secrets. */
 import type { DescribedMachine } from '../http/boot-listener.ts';
 
 export type NetbootEvent = { readonly v: 1; readonly time: number } & NetbootFact;
@@ -12,7 +12,7 @@ export interface Subject {
 }
 
 export type NetbootFact =
-  /** Asked where to boot from. `file` is a name or URL, empty for its own disk; absent: it was not answered. */
+  /** A machine asked where to boot from. `file` is a name or URL, empty for a disk boot, and absent if no reply was sent. */
   | (Subject & {
       readonly kind: 'asked';
       readonly firmware?: string;
@@ -32,9 +32,9 @@ export type NetbootFact =
   | (Subject & { readonly kind: 'not-fetched'; readonly file: string; readonly why: string })
   /** The stage that Talos on the machine reports. */
   | (Subject & { readonly kind: 'stage'; readonly stage: MachineStage })
-  /** It does not get beyond this step. `symptom`: `PXE-4`, for `ichor doctor netboot`. */
+  /** The machine is stuck at this step. `symptom` is an id such as `PXE-4`, for `ichor doctor netboot`. */
   | (Subject & { readonly kind: 'stuck'; readonly step: string; readonly why: string; readonly symptom?: string })
   | { readonly kind: 'problem'; readonly why: string };
 
-/** `installed`: it runs from its disk. */
+/** `installed` means that the machine runs from its disk. */
 export type MachineStage = 'maintenance' | 'installing' | 'installed';

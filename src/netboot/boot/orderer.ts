@@ -1,4 +1,4 @@
-/** Orders one boot of a node from another process than the boot server, through the records that all servers on this computer share. */
+/** Lets another process request a one-time boot of a node, through the records that all boot servers on this computer share. */
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { openStanding, type DiskState, type Standing, type StandingParts } from './standing.ts';
 
@@ -13,7 +13,7 @@ export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Cloc
   const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
   return {
     withdraw,
-    /** False, and nothing is ordered, when no server takes it. */
+    /** Returns false and withdraws the order if no server picks it up. */
     async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
       const [standing, start] = [await open(), monotonic(clock)];
       await standing.orderSingleBoot(
@@ -24,7 +24,7 @@ export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Cloc
       while (monotonic(clock) - start < PATIENCE_MS) {
         await sleep(clock, 1_000, signal);
         await standing.refresh();
-        // Only a server ends an order this early, by serving it.
+        // If the order is already gone, a server has served it.
         if (standing.singleBootOf(node)?.isTaken !== false) return true;
       }
       await withdraw();

@@ -1,6 +1,4 @@
-/**
- * Makes one story out of what DHCP, TFTP and HTTP see: the first knows MACs, the others IP addresses, and a person wants the name of the node.
- */
+/** Merges DHCP, TFTP and HTTP events into one log, resolving their MACs and IP addresses to node names. */
 import { visibleText } from '../../base/visible-text.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import type { Ipv6Boot } from '../dhcp/ipv6-boots.ts';
@@ -17,12 +15,12 @@ export interface ReporterParts {
   tell(event: NetbootEvent): void;
 }
 
-/** A held machine asks every ten seconds for the same. */
+/** Minimum interval between identical reports. A held machine repeats its request every ten seconds. */
 const REPEAT_MS = 5 * 60_000;
 
 export class Reporter {
   readonly #parts: ReporterParts;
-  /** By their address. */
+  /** Machines by IP address. */
   readonly #machines = new Recent<BootingMachine>(Infinity);
   readonly #held = new Recent<true>(REPEAT_MS);
 
@@ -36,7 +34,7 @@ export class Reporter {
       const { mac, address, by } = event;
       this.#machines.set(address, { mac }, this.#parts.now());
       const who = this.#subject({ mac }, address);
-      // Telephones and printers renew their leases as well.
+      // Ignore the leases of other devices, such as phones and printers.
       return who.node === undefined ? undefined : this.#report({ kind: 'address', ...who, by });
     }
     const { answer, port } = event;
@@ -105,7 +103,7 @@ export class Reporter {
     };
   }
 
-  /** The first time, and after a while again. */
+  /** True unless this key was reported within `REPEAT_MS`. */
   #isNews(key: string): boolean {
     const now = this.#parts.now();
     if (this.#held.get(key, now) === true) return false;

@@ -1,4 +1,4 @@
-/** The whole boot server of one network: DHCP, TFTP and HTTP over one desk. */
+/** The boot server for one network: DHCP, TFTP and HTTP, which share their boot decisions. */
 import { once } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
@@ -26,11 +26,11 @@ export interface BootServerParts {
   readonly server: BootServer;
   readonly clock: Clock;
   readonly unknown: 'hold' | 'ignore';
-  /** Where no other server gives out addresses. */
+  /** Set if this server also leases addresses. */
   readonly leases?: Leases;
   readonly binaries: readonly IpxeBinary[];
   readonly sockets?: PassedSockets;
-  /** As the cluster file is now. */
+  /** The nodes of the current cluster file. */
   directory(): BootDirectory;
   /** Images by their path under the root. */
   images(): ReadonlyMap<string, ServedFile>;
@@ -40,26 +40,26 @@ export interface BootServerParts {
   diskOf(node: string): DiskState;
   diskTarget(node: BootNode): BootTarget | undefined;
   deferredTarget(node: BootNode): BootTarget | undefined;
-  /** Kernel arguments that lead the node to its config; empty: it waits in maintenance. */
+  /** Kernel arguments that point the node to its config. If empty, the node waits in maintenance mode. */
   configArguments(node: string): readonly string[];
   /** The node's machine has been told to start Talos. */
   onTalos(node: string, address: string): void;
   /** The node's machine has fetched all of the image that wipes its disk. */
   onWipe(node: string): void;
-  /** Reads what other servers have kept; false when that fails. No machine is told to wipe its disk without it. */
+  /** Reloads other servers' records and returns false on failure. A wipe is served only after this succeeds. */
   catchUp?(): Promise<boolean>;
-  /** What the server cannot do at present. */
+  /** The server's current problems. */
   problems(): readonly string[];
   tell(event: NetbootEvent): void;
 }
 
 export interface RunningBootServer {
-  /** False: another program has port 67, and the DHCP server there has to send machines here. */
+  /** False if another DHCP server holds port 67. That server must then direct machines here. */
   readonly hearsBroadcasts: boolean;
   close(): void;
 }
 
-/** Listens at all ports, or at none. */
+/** Opens all ports. If one fails, the others are closed again. */
 export async function startBootServer(parts: BootServerParts): Promise<RunningBootServer> {
   const { server, clock } = parts;
   const findFile = createFinder(parts);
@@ -88,7 +88,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
     for (const one of opened.splice(0)) one.close();
   };
   try {
-    // One after the other: what is open has to be closed when the next port cannot be had.
+    // Open the ports in sequence, so that a failure can close the ones already open.
     opened.push(await listenHttp(parts, { desk, findFile, scripts, tell: (event) => reporter.http(event) }));
     opened.push(await listenTftp(parts, { desk, findFile, tell: (event) => reporter.tftp(event) }));
     dhcp = await startDhcpServer({
@@ -114,7 +114,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
 
 type FindFile = (path: string) => ServedFile | undefined;
 
-/** Images, and iPXE's binaries: at the root as TFTP clients ask for them, and under `ipxe/`. */
+/** Looks up images and iPXE binaries. The binaries are served both at the root, for TFTP clients, and under `ipxe/`. */
 function createFinder({ images, binaries, otherFile }: BootServerParts): FindFile {
   const served = new Map(
     binaries.map((binary) => [binary.name, { ...binary, tag: `${binary.sizeBytes}-${Math.round(binary.changedAt)}` }]),
@@ -134,7 +134,7 @@ async function listenHttp(
   { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerParts,
   { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ToldScripts },
 ): Promise<{ close(): void }> {
-  /** Nodes by the address of the machine that is to wipe its disk. */
+  /** Nodes with a pending wipe, by IP address. */
   const wiping = new Map<string, string>();
   const listener = createBootListener({
     desk,
@@ -153,7 +153,7 @@ async function listenHttp(
         if (node !== undefined && gives === 'wipe') wiping.set(address, node);
         return;
       }
-      // It is fetched last: a machine that has not come this far is told to wipe its disk once more.
+      // The initramfs is fetched last. Until then the wipe stays pending and is served again.
       const node = event.kind === 'file' && event.file.endsWith('/initramfs.xz') ? wiping.get(address) : undefined;
       if (node === undefined) return;
       wiping.delete(address);
@@ -193,7 +193,7 @@ async function listenTftp(
       clock,
       tell,
       async find(path, options) {
-        // iPXE 2 looks for it beside its own binary, in any folder.
+        // iPXE 2 requests this file from whichever folder its own binary came from.
         if (path.split('/').at(-1) === 'autoexec.ipxe') return textContent(desk.leadScript(true));
         const file = bootFileFor(path, options);
         if (file.kind === 'script') return { ...textContent(desk.leadScript()), name: 'boot.ipxe' };

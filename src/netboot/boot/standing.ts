@@ -1,6 +1,6 @@
 /**
- * What is on the disks of the nodes: seen by their own word, or ordered by a person. It is kept, so that a server that is started again, or a second
- * one beside it, tells a machine the same while that is off and cannot be asked.
+ * The state of each node's disk, as reported by the node or set by the user. It is persisted so that a restarted or second server gives the
+ * same answer, even if the machine is off and cannot be queried.
  */
 import * as z from 'zod';
 import type { Journal } from '../../store/journal.ts';
@@ -9,22 +9,22 @@ import { diskImages, type DiskImages } from './disk-image.ts';
 const DISK_STATES = ['installed', 'from-network', 'wipe'] as const;
 
 /**
- * `installed`: it boots its disk. `from-network`: nothing on it counts. `wipe`: at its next start from the network the disk is wiped, once: Talos
- * would otherwise take its old config from there, and install nothing.
+ * `installed`: boot from the disk. `from-network`: ignore the disk. `wipe`: wipe the disk once at the next network boot, since Talos would
+ * otherwise load its old config and skip installation.
  */
 export type DiskState = (typeof DISK_STATES)[number];
 
 export interface Standing {
   stateOf(node: string): DiskState;
-  /** False: nothing was ever seen or ordered for its disk. */
+  /** Whether a disk state was ever observed or ordered for the node. */
   isRecorded(node: string): boolean;
-  /** A person has ordered its state, and it has not started from the network since: what runs on it now says nothing against that. */
+  /** True if the user set the state and the node has not booted from the network since. The running system does not override such a state. */
   isOrdered(node: string): boolean;
-  /** Of a node that boots from the network at every start, as soon as it was seen. */
+  /** The installed images of a node that always boots from the network, once observed. */
   imagesOf(node: string): DiskImages | undefined;
-  /** Where nodes were when one of the servers gave them Talos. They have to be looked for, whichever server that was. */
+  /** The address that each node had when any of the servers served it Talos. Every server must poll these addresses. */
   starts(): ReadonlyMap<string, Start>;
-  /** Each resolves when it is kept. */
+  /** Each setter resolves once the record is stored. */
   set(node: string, state: DiskState): Promise<void>;
   order(node: string, state: DiskState): Promise<void>;
   setImages(node: string, images: DiskImages): Promise<void>;
@@ -32,13 +32,13 @@ export interface Standing {
   /** The machine has fetched the image that wipes its disk. */
   wiped(node: string): Promise<void>;
   wipesOf(node: string): number;
-  /** An order of a command, which counts in place of the node's state until it is served, ended, or `until` has passed. */
+  /** A command's one-time boot order. It overrides the node's state until it is served, ended, or `until` has passed. */
   singleBootOf(node: string): SingleBoot | undefined;
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void>;
   endSingleBoot(node: string): Promise<void>;
-  /** Tells the commands that a server has read their orders. */
+  /** Acknowledges pending one-time boot orders, so that the commands know a server has read them. */
   takeSingleBoots(): Promise<void>;
-  /** Takes over what other servers have kept meanwhile. */
+  /** Reloads the records, including those written by other servers. */
   refresh(): Promise<void>;
 }
 
@@ -59,7 +59,7 @@ const RUN_ID = 'netboot';
 const about = { cluster: z.string(), node: z.string(), time: z.number() };
 const record = z.discriminatedUnion('kind', [
   z.object({ ...about, kind: z.enum(DISK_STATES), isOrdered: z.boolean().optional(), isWiped: z.boolean().optional() }),
-  // Older servers skip these three, so they never serve such an order.
+  // Older servers skip the three single-boot records, so they never serve such an order.
   z.object({ ...about, kind: z.literal('single-boot'), state: z.enum(DISK_STATES), until: z.number() }),
   z.object({ ...about, kind: z.literal('single-boot-taken'), until: z.number() }),
   z.object({ ...about, kind: z.literal('single-boot-ended') }),
@@ -81,10 +81,10 @@ interface NodeStanding {
 
 export interface StandingParts {
   readonly journal: Journal;
-  /** `id` tells a cluster from one that had its name before. */
+  /** `id` distinguishes the cluster from an earlier one with the same name. */
   readonly cluster: { readonly name: string; readonly id: string };
   now(): number;
-  /** The time by which single boots expire, where `now` differs between processes, as it does in a simulation. */
+  /** The clock for expiring single boots if `now` differs between processes, as it does in a simulation. */
   readonly sharedNow?: () => number;
 }
 
@@ -98,7 +98,7 @@ class JournalStanding implements Standing {
   readonly #parts: StandingParts;
   #nodes = new Map<string, NodeStanding>();
   #seq = 0;
-  /** Own records that no read has shown yet. They count already. */
+  /** Records written by this server that no read has returned yet. They are already in effect. */
   readonly #unseen = new Map<string, StandingRecord>();
   #reads = 0;
   #newestRead = 0;
@@ -186,13 +186,13 @@ class JournalStanding implements Standing {
   async #keep(node: string, fact: Fact): Promise<void> {
     const { journal, cluster, now } = this.#parts;
     const kept = { ...fact, node, cluster: cluster.id, time: Math.round(now()) };
-    // Before it is written: a machine that asks meanwhile gets the new answer.
+    // Apply the record before writing it, so that a machine that asks meanwhile gets the new answer.
     this.#take(kept);
     this.#seq += 1;
     const whole = { v: 1, runId: RUN_ID, seq: this.#seq, ...kept };
     this.#unseen.set(JSON.stringify(whole), kept);
     const readsBefore = await journal.append(cluster.name, whole).then(() => this.#reads);
-    // Only a read that is under way can miss it.
+    // Only a read that is still in flight can miss the record.
     if (readsBefore === this.#newestRead) this.#unseen.delete(JSON.stringify(whole));
   }
 
@@ -222,7 +222,7 @@ function standingIn(kept: StandingRecord, { single, wipes = 0 }: NodeStanding): 
       return {
         state: kept.kind,
         isOrdered: kept.isOrdered === true,
-        // A later order replaces it, and a node that is seen to run is no dead one.
+        // A later order replaces the single boot. A pending wipe is also dropped, since a node observed running is not dead.
         single: kept.isOrdered === true || single?.state === 'wipe' ? undefined : single,
         wipes: wipes + (kept.isWiped === true ? 1 : 0),
       };

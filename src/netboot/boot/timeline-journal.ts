@@ -1,4 +1,4 @@
-/** Keeps how far machines have come, for `ichor status` and for the next boot server. */
+/** Persists each machine's boot progress, for `ichor status` and for the next boot server. */
 import type { Journal } from '../../store/journal.ts';
 import {
   addRecord,
@@ -15,7 +15,7 @@ const RUN_ID = 'netboot-machines';
 
 export interface TimelineJournal {
   timelines(): Timelines;
-  /** Resolves when it is kept; gives what was new in it. */
+  /** Stores the event and resolves to its record, or to undefined if it adds nothing new. */
   take(event: BootNews): Promise<BootRecord | undefined>;
 }
 

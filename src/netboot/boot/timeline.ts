@@ -1,17 +1,17 @@
 /**
- * How far each machine has come, from its first DHCP packet to the system on its disk: a fold over what the boot server sees. So "it does not boot"
- * ends with the step at which it stopped.
+ * Derives each machine's boot progress from the boot server's events, from the first DHCP packet to the installed system. This shows at which
+ * step a failed boot stopped.
  */
 import * as z from 'zod';
 import { isDiskFile } from '../dhcp/answer.ts';
 import type { NetbootEvent } from './event.ts';
 
-/** The events of the boot server, and that a machine was given its config. */
+/** A boot server event, or the delivery of a config to a machine. */
 export type BootNews = NetbootEvent | { readonly kind: 'config'; readonly time: number; readonly node: string };
 
-/** In the order in which a machine comes to them; most take only some. */
+/** The boot steps in order. Most machines skip some. */
 export const BOOT_STEPS = [
-  /** Its firmware, or iPXE in its card, asked what to boot. */
+  /** The firmware, or iPXE in the NIC's ROM, asked what to boot. */
   'asked',
   'has-address',
   /** iPXE was fetched. */
@@ -42,14 +42,14 @@ const identity = {
   address: z.string().optional(),
 };
 
-/** One step of one machine, as it is kept. */
+/** The stored record of one boot step. */
 export const bootRecord = z.object({
   kind: z.literal('boot-step'),
   time: z.number(),
   step: z.enum(BOOT_STEPS),
-  /** The first of a new start. */
+  /** True for the first step of a new boot. */
   isFirst: z.boolean(),
-  /** The answer that it got, or the file that it has fetched. */
+  /** The answer that the machine got, or the file that it fetched. */
   detail: z.string().optional(),
   ...identity,
 });
@@ -60,19 +60,19 @@ export interface Timeline extends Pick<BootRecord, keyof typeof identity> {
   readonly steps: readonly { readonly step: BootStep; readonly time: number; readonly detail?: string | undefined }[];
 }
 
-/** By node, or by MAC where the file does not name the machine. */
+/** Timelines by node name, or by MAC for machines that are not in the cluster file. */
 export type Timelines = ReadonlyMap<string, Timeline>;
 
-/** Machines without a name in the file that are remembered: anybody on the network may claim to be any number of them. */
+/** Limit on tracked unknown machines, since anybody on the network can fake any number of them. */
 const MOST_UNKNOWN = 256;
 
-/** Adds to them in place: a rack has thousands of steps within seconds, and a copy for each would take longer than the boot. */
+/** Mutates `timelines`: a rack produces thousands of steps within seconds, and copying for each would take longer than the boot. */
 export function addRecord(timelines: Map<string, Timeline>, record: BootRecord): void {
   const { kind: _, time, step, isFirst, detail, ...about } = record;
   const { node, mac } = about;
   const key = node ?? mac;
   if (key === undefined) return;
-  // This start began under its MAC: it was written into the file since, or iPXE has told more about it than DHCP did.
+  // Merge steps recorded under the MAC before the node was identified, either by an edit to the cluster file or by details from iPXE.
   const earlier = { ...timelines.get(key), ...timelines.get(mac ?? '') };
   if (node !== undefined && mac !== undefined) timelines.delete(mac);
   const entry = { step, time, ...(detail !== undefined && { detail }) };
@@ -85,20 +85,20 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
 
 const NOT_ANSWERED = 'not answered';
 
-/** A start that began longer ago is another one. */
+/** A request after a longer gap counts as a new boot. */
 const SAME_START_MS = 60_000;
 
-/** Undefined where the machine is as far as it was. */
+/** Converts an event to a record. Undefined if the machine made no progress. */
 export function recordOf(timelines: Timelines, event: BootNews): BootRecord | undefined {
   const made = stepOf(event);
   if (made === undefined) return undefined;
   const { step, detail } = made;
   const about = { ...subjectOf(event), ...(event.kind === 'script' && event.machine) };
-  // Somebody who fetches a file, and is no machine that boots.
+  // Ignore downloads by clients that are not booting machines.
   if (about.node === undefined && about.mac === undefined) return undefined;
   const before = timelines.get(about.mac ?? '') ?? timelines.get(about.node ?? '');
   const last = before?.steps.at(-1);
-  // Machines take addresses on their way to the disk too, and running systems renew them.
+  // A lease alone is not progress: machines also get one when booting from disk, and running systems renew theirs.
   if (step === 'has-address' && (last?.step !== 'asked' || last.detail === NOT_ANSWERED)) return undefined;
   const isFirst = before === undefined || last === undefined || isNewStart(event, step, last);
   const isKnown = !isFirst && before.steps.some((one) => one.step === step && one.detail === detail);
@@ -133,7 +133,7 @@ function stepOfFile(file: string): { readonly step: BootStep } | undefined {
   return /\.(?:kpxe|efi)$/.test(file) ? { step: 'has-ipxe' } : undefined;
 }
 
-/** Firmware asks first of all; iPXE after it asks again within seconds. */
+/** A boot starts with the firmware's request. iPXE's request follows within seconds and belongs to the same boot. */
 function isNewStart(event: BootNews, step: BootStep, last: Timeline['steps'][number]): boolean {
   if (event.kind !== 'asked') return false;
   const isBeginning =
@@ -156,7 +156,7 @@ function defined<T extends object>(value: T): Partial<T> {
   return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as Partial<T>;
 }
 
-/** How long a machine may take from a step to the next one before something is wrong; the others take as long as they like. */
+/** How long a machine may stay at a step before it counts as stuck. Unlisted steps have no limit. */
 const LONGEST_MS: Partial<Record<BootStep, number>> = {
   asked: 45_000,
   'has-address': 45_000,
@@ -170,7 +170,7 @@ const LONGEST_MS: Partial<Record<BootStep, number>> = {
   installing: 900_000,
 };
 
-/** The step that it does not get beyond; undefined while all is well. */
+/** The step at which the machine is stuck, if any. */
 function stuckAt({ steps }: Timeline, now: number): BootStep | undefined {
   const last = steps.at(-1);
   const longest = last === undefined || last.detail === NOT_ANSWERED ? undefined : LONGEST_MS[last.step];
@@ -180,18 +180,18 @@ function stuckAt({ steps }: Timeline, now: number): BootStep | undefined {
 export interface StuckMachine {
   readonly step: BootStep;
   readonly why: string;
-  /** In `src/catalog/netboot-symptoms.ts`. */
+  /** A symptom id from `src/catalog/netboot-symptoms.ts`. */
   readonly symptom?: string;
 }
 
 const STUCK: Partial<Record<BootStep, Omit<StuckMachine, 'step'>>> = {
-  asked: { why: 'it asked what to boot, was told, and fetches nothing', symptom: 'PXE-4' },
+  asked: { why: 'it was told what to boot, but has fetched nothing', symptom: 'PXE-4' },
   'has-address': { why: 'it has an address, and fetches nothing', symptom: 'PXE-4' },
   'has-ipxe': { why: 'it has iPXE, which does not ask for its script', symptom: 'PXE-9' },
   'told-talos': { why: 'it was told to start Talos, and has not finished fetching it', symptom: 'PXE-10' },
   'told-wipe': { why: 'it was told to wipe its disk, and has not finished fetching Talos for it', symptom: 'PXE-10' },
   'has-kernel': { why: 'it has the kernel, and not the initramfs', symptom: 'PXE-10' },
-  'has-image': { why: 'it has all of Talos, which does not answer on port 50000', symptom: 'PXE-14' },
+  'has-image': { why: 'it has fetched Talos, but does not answer on port 50000', symptom: 'PXE-14' },
   'has-config': { why: 'it has its config, and does not run from its disk' },
   installing: { why: 'it has been installing for a quarter of an hour' },
 };

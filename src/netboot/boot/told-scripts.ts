@@ -1,26 +1,26 @@
 /**
- * A machine asks for its script once at every start. Anybody on the network may ask in its name as often as they like: what stays the same is neither
- * printed nor kept again.
+ * Deduplicates script requests. A machine asks once per boot, but anybody on the network can repeat its request, so repeats are neither
+ * printed nor stored.
  */
 import type { BootListenerEvent } from '../http/boot-listener.ts';
 import { Recent } from '../recent.ts';
 
 type ScriptEvent = BootListenerEvent & { readonly kind: 'script' };
 
-/** For machines whose DHCP questions do not come here. */
+/** Fallback timeout for detecting a new boot if the machine's DHCP requests do not reach this server. */
 const SAME_START_MS = 60_000;
 
 interface Told {
   readonly event: ScriptEvent;
-  /** 0 as soon as the same event would be news again. */
+  /** Repeats are suppressed until this time. A new boot resets it to 0. */
   until: number;
 }
 
 export class ToldScripts {
-  /** By MAC. */
+  /** The last script served to each MAC. */
   readonly #last = new Recent<Told>(Infinity);
 
-  /** It has asked by DHCP. */
+  /** Call on a DHCP request, which marks a new boot. */
   startsAnew(mac: string): void {
     const last = this.#last.get(mac, 0);
     if (last !== undefined) last.until = 0;

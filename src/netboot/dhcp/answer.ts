@@ -1,6 +1,6 @@
 /**
- * What a machine that wants to boot from the network is told, and why. Another server on the network gives out the addresses; this one says
- * only from where to boot (a "proxyDHCP" of PXE 2.1). Pure: the message, what the machine is to do and what it was told before go in.
+ * Builds the DHCP reply for a machine that boots from the network. Another server leases the addresses; this one only names the boot file (a
+ * "proxyDHCP" in PXE 2.1). A pure function of the message, the boot plan and earlier replies.
  */
 import { BINARY_FOLDER } from '../tftp/boot-file.ts';
 import { readBootClient, type BootClient } from './client.ts';
@@ -15,9 +15,9 @@ import {
   type DhcpMessage,
 } from './message.ts';
 
-/** The instructions for a machine. `why` ends the line that a person reads. */
+/** The instructions for a machine. `why` is the reason shown at the end of the log line. */
 export type BootPlan =
-  /** iPXE and its script, which says the rest. */
+  /** Boot iPXE and let its script decide the rest. */
   | { readonly kind: 'script'; readonly why: string }
   /** With Secure Boot the firmware takes nothing but the signed image: a path under this server's root. */
   | { readonly kind: 'image'; readonly path: string; readonly why: string }
@@ -40,9 +40,9 @@ export interface Told {
 
 export interface Question {
   readonly message: DhcpMessage;
-  /** 67 is for everybody, 4011 for machines that ask once more where their file is. */
+  /** Port 67 receives all DHCP requests; 4011 receives PXE follow-up requests for the boot file. */
   readonly port: 67 | 4011;
-  /** The same server gives out the addresses: it is asked once more when the machine takes its one. */
+  /** True if this server also leases addresses, and so must answer the DHCPREQUEST too. */
   readonly givesAddresses?: boolean;
   readonly server: BootServer;
   readonly planFor: (client: BootClient) => BootPlan;
@@ -58,14 +58,14 @@ export type Answer =
       readonly kind: 'reply';
       readonly client: BootClient;
       readonly message: DhcpMessage;
-      /** Where a machine without an address hears it: everybody, or the relay that passed the question on. */
+      /** The reply's destination. A machine without an address is reached by broadcast or through its relay. */
       readonly to: 'everybody' | 'relay' | 'sender';
       /** A file name or URL; empty: the machine's own disk. */
       readonly file: string;
       readonly why: string;
     };
 
-/** Nothing that works comes back as often as this within a minute. */
+/** Requesting the same file this many times within a minute indicates a boot loop. */
 const MOST_TIMES = 3;
 export const LOOP_MS = 60_000;
 
@@ -98,22 +98,22 @@ export function answerDhcp(question: Question): Answer {
 
 interface Choice {
   readonly file: string;
-  /** In place of the plan's reason. */
+  /** Overrides the plan's reason. */
   readonly note?: string;
 }
 
-/** The first file that the machine has not come back from again and again; its disk when none of them worked. */
+/** Picks the first file that has not caused a boot loop, or the disk if all have. */
 function chooseFile(question: Question, client: BootClient, plan: BootPlan): Choice {
   const { message, port, givesAddresses, server, told, now } = question;
   if (plan.kind === 'disk') return { file: diskFile(server, client) };
   const recent = told.filter(({ time }) => now - time < LOOP_MS);
-  // The second question of the same start gets the same answer as the first.
+  // A follow-up request in the same boot gets the same answer as the first.
   const last = recent.at(-1);
   const isSecond = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
   if (isSecond && last !== undefined) return { file: last.file };
   const files = plan.kind === 'image' ? [imageAt(server, client, plan.path)] : filesFor(server, client);
   const times = (file: string): number => new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size;
-  // It has just loaded our iPXE, which asks now: the script failed in another one.
+  // This request comes from our freshly loaded iPXE. Retry the script, which had failed only in another iPXE build.
   const before = recent.findLast(({ xid }) => xid !== message.xid);
   const [script = '', binary] = files;
   if (binary !== undefined && before?.file === binary && times(binary) === 1) return { file: script };
@@ -121,15 +121,15 @@ function chooseFile(question: Question, client: BootClient, plan: BootPlan): Cho
   if (file === undefined)
     return {
       file: diskFile(server, client),
-      note: `it has come back ${MOST_TIMES} times within a minute from ${files.join(' and from ')}: something there does not work on it`,
+      note: `it has come back ${MOST_TIMES} times within a minute from ${files.join(' and from ')}, so network boot seems to fail on this machine`,
     };
   return file === files[0] ? { file } : { file, note: `it keeps coming back from ${files[0]}` };
 }
 
-/** In the order in which they are tried. */
+/** The candidate boot files, in the order to try them. */
 function filesFor(server: BootServer, { firmware, protocol, ipxe }: BootClient): readonly string[] {
   const script = `${server.http}/boot.ipxe`;
-  // An iPXE that was built into a card may be old or crippled: then it loads ours.
+  // The iPXE in a NIC's ROM may be old or lack features, so fall back to loading ours.
   if (ipxe !== undefined) {
     const binary = `tftp://${server.address}/${BINARY_FOLDER}${firmware.file}`;
     return ipxe.hasHttp ? [script, binary] : [binary];
@@ -147,7 +147,7 @@ export function isDiskFile(file: string): boolean {
   return file === '' || file.endsWith('/boot-from-disk.efi');
 }
 
-/** HTTP boot knows no "boot from your disk"; a file that is not there ends it within seconds. */
+/** HTTP boot has no "boot from disk" reply, but a missing file makes the firmware move on within seconds. */
 function diskFile({ http }: BootServer, { protocol }: BootClient): string {
   return protocol === 'http' ? `${http}/boot-from-disk.efi` : '';
 }
@@ -165,7 +165,7 @@ function reply(question: Question, client: BootClient, file: string): DhcpMessag
   if (isPxe) options.set(OPTION.vendorSpecific, file === '' ? localBootMenu(server.address) : DOWNLOAD_THE_FILE);
   if (client.ipxe !== undefined) options.set(OPTION.ipxe, BEFORE_THE_ROUTER);
   if (file !== '') {
-    // Some ROMs read only these two.
+    // Some ROMs read only these two options.
     if (isPxe) options.set(OPTION.tftpServer, latin1(server.address));
     options.set(OPTION.bootFile, latin1(isPxe ? `${file}\0` : file));
   }
@@ -180,7 +180,7 @@ function reply(question: Question, client: BootClient, file: string): DhcpMessag
     // iPXE takes the file only from an answer that names its server here.
     siaddr: server.address,
     sname: server.address,
-    // Longer names have room in the option alone.
+    // A longer name fits only in the boot file option.
     file: file.length > 127 ? '' : file,
     options,
   };
@@ -213,7 +213,7 @@ function localBootMenu(address: string): Uint8Array {
   ]);
 }
 
-/** The server that gave an address to the machine, as the machine itself names it when it accepts. */
+/** The DHCP server whose offer the machine accepts in this message. */
 export function chosenServer({ options }: DhcpMessage): string | undefined {
   return addressText(options.get(OPTION.serverIdentifier));
 }

@@ -4,7 +4,7 @@ import { macOf, OPTION, textOf, type DhcpMessage } from './message.ts';
 
 export interface BootClient {
   readonly mac: string;
-  /** As dmidecode, iPXE and Talos write it. */
+  /** The UUID in the format used by dmidecode, iPXE and Talos. */
   readonly uuid?: string;
   readonly firmware: ClientFirmware;
   /** `http`: firmware that fetches over HTTP by itself. */
@@ -13,7 +13,7 @@ export interface BootClient {
 }
 
 export interface IpxeClient {
-  /** ROMs of some makers were built without it. */
+  /** Some vendors' ROMs are built without HTTP support. */
   readonly hasHttp: boolean;
 }
 
@@ -21,7 +21,7 @@ export type ClientReading =
   | { readonly kind: 'client'; readonly client: BootClient }
   /** An ordinary DHCP client: a telephone, or a machine whose system is up. */
   | { readonly kind: 'ordinary' }
-  /** Wants to boot, and cannot be helped. */
+  /** A network boot client that this server does not support. */
   | { readonly kind: 'foreign'; readonly mac: string | undefined; readonly why: string };
 
 /** Feature of iPXE's option 175 (iPXE `include/ipxe/features.h`). */
@@ -33,8 +33,8 @@ export function readBootClient(message: DhcpMessage): ClientReading {
   const protocol = vendorClass.startsWith('PXEClient') ? 'pxe' : vendorClass.startsWith('HTTPClient') ? 'http' : '';
   if (protocol === '') return { kind: 'ordinary' };
   const mac = macOf(message);
-  if (mac === undefined) return { kind: 'foreign', mac, why: 'its card is no Ethernet card' };
-  // After a chain load iPXE says `PXEClient` alone: the architecture is in its own option, never in that text.
+  if (mac === undefined) return { kind: 'foreign', mac, why: 'its network card is not Ethernet' };
+  // Read the architecture from its own option: after a chain load, iPXE's vendor class is just `PXEClient`.
   const type = options.get(OPTION.architecture);
   if (type === undefined || type.length < 2)
     return { kind: 'foreign', mac, why: 'it does not say what firmware it is' };
@@ -50,8 +50,8 @@ export function readBootClient(message: DhcpMessage): ClientReading {
 }
 
 /**
- * By the user class, bare or with a length byte (RFC 3004), or by its own option 175: ROMs of Mellanox are iPXE and send no class. A ROM that
- * lists no features at all is taken to have HTTP, as nearly all do.
+ * Detects iPXE by the user class, bare or with a length byte (RFC 3004), or by option 175, since Mellanox ROMs send no class. A ROM that lists
+ * no features is assumed to support HTTP, as nearly all do.
  */
 function ipxeOf({ options }: DhcpMessage): IpxeClient | undefined {
   const userClass = Buffer.from(options.get(OPTION.userClass) ?? []).toString('latin1');

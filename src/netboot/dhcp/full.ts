@@ -1,6 +1,6 @@
 /**
- * DHCP with addresses (RFC 2131 §4.3), for networks without another DHCP server. Pure but for the book of leases: it says what is answered, and to
- * whom.
+ * Full DHCP with address leases (RFC 2131 §4.3), for networks without another DHCP server. Computes each reply and its destination; its only
+ * side effect is on the lease book.
  */
 import { isInside } from '../../spec/ip.ts';
 import type { BootServer } from './answer.ts';
@@ -33,8 +33,8 @@ export interface LeasedNetwork {
 }
 
 /**
- * Where the machine is: in the network of the relay that passes its question on, else in that of the address which it renews, else in the server's own,
- * which is the first. Undefined: this server gives out none there.
+ * Finds the client's network: the relay's, else that of the address being renewed, else the server's own (the first entry). Undefined if this
+ * server leases no addresses there.
  */
 export function networkOfClient<Served extends LeasedNetwork>(
   { giaddr, ciaddr }: Pick<DhcpMessage, 'giaddr' | 'ciaddr'>,
@@ -59,9 +59,9 @@ export type FullAnswer =
   | {
       readonly kind: 'reply';
       readonly message: DhcpMessage;
-      /** Where it goes: a machine without an address hears broadcasts only. */
+      /** The reply's destination. A machine without an address receives only broadcasts. */
       readonly to: { readonly address: string; readonly port: 67 | 68 };
-      /** Given for good. */
+      /** Set if the reply confirms a lease. */
       readonly leased?: { readonly mac: string; readonly address: string };
     };
 
@@ -105,10 +105,10 @@ function answerRequest(question: FullQuestion, mac: string, asked: string | unde
   const isRenewal = message.ciaddr !== NO_ADDRESS;
   const address = isRenewal ? message.ciaddr : asked;
   if (address === undefined) return SILENT;
-  // The answer would take its router away. It asks once more, through the relay, before the lease ends.
+  // A reply would remove the client's default gateway. The client retries through the relay before the lease ends.
   if (isRenewal && gatewayFor(message, network) === undefined && !isInside(server.address, network.subnet))
     return SILENT;
-  // A machine that comes back with an address of which nothing is known here may have it from another server.
+  // An unknown client that requests its previous address may have leased it from another server.
   if (chosen === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
   if (!book.take(mac, address)) return refuse(question);
   return { ...reply(question, MESSAGE_TYPE.ack, address), leased: { mac, address } };
@@ -135,7 +135,7 @@ function reply(question: FullQuestion, type: number, address: string | undefined
     ...(name === undefined ? [] : ([[OPTION.hostName, Buffer.from(name)]] as const)),
   ]);
   for (const [code, value] of boot?.options ?? []) if (!options.has(code)) options.set(code, value);
-  // It would wait seconds for a boot server beside this one (sub-option 176, `no-pxedhcp`).
+  // Stop iPXE from waiting seconds for a proxyDHCP server (sub-option 176, `no-pxedhcp`).
   if (message.options.has(OPTION.ipxe)) options.set(OPTION.ipxe, Uint8Array.of(176, 1, 1));
   return {
     kind: 'reply',
@@ -148,12 +148,12 @@ function reply(question: FullQuestion, type: number, address: string | undefined
   };
 }
 
-/** The relay of DHCP is mostly the router there. */
+/** Defaults to the DHCP relay, which is usually the network's router. */
 function gatewayFor({ giaddr }: DhcpMessage, { gateway }: LeaseNetwork): string | undefined {
   return gateway ?? (giaddr === NO_ADDRESS ? undefined : giaddr);
 }
 
-/** It has an address of another network, or one that is not its own: it begins anew. */
+/** Sends a NAK, so that a client with a foreign or wrong address starts over. */
 function refuse({ message, server }: FullQuestion): FullAnswer {
   const options = new Map<number, Uint8Array>([
     [OPTION.messageType, Uint8Array.of(MESSAGE_TYPE.nak)],

@@ -1,6 +1,6 @@
 /**
- * Hears firmware that tries to boot over IPv6 (DHCPv6, RFC 8415). It is never answered. Each such boot entry waits up to a minute before the firmware
- * goes on to the next one, so that a person should know of it.
+ * Detects firmware that tries to boot over IPv6 (DHCPv6, RFC 8415), without answering. Each such boot entry delays the boot by up to a minute,
+ * so the user is warned.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -18,7 +18,7 @@ const SOLICIT = 1;
 const OPTION = { clientId: 1, vendorClass: 16 } as const;
 const ALL_SERVERS = 'ff02::1:2';
 
-/** On the interface that has this IPv4 address. Does nothing where that has no IPv6, or the port cannot be had. */
+/** Listens on the interface with this IPv4 address. Does nothing if the interface has no IPv6 or the port is unavailable. */
 export async function hearIpv6Boots(address: string, tell: (boot: Ipv6Boot) => void): Promise<{ close(): void }> {
   const [name] =
     Object.entries(networkInterfaces()).find(([, own]) => own?.some((one) => one.address === address)) ?? [];
@@ -29,7 +29,7 @@ export async function hearIpv6Boots(address: string, tell: (boot: Ipv6Boot) => v
     if (boot !== undefined) tell(boot);
   });
   try {
-    // Bound to the group, it takes nothing from a DHCPv6 server on this computer.
+    // Bind to the multicast group, so as not to steal packets from a DHCPv6 server on this computer.
     await once(socket.bind(547, `${ALL_SERVERS}%${name}`), 'listening');
     socket.addMembership(ALL_SERVERS, `::%${name}`);
     return socket;
@@ -39,13 +39,13 @@ export async function hearIpv6Boots(address: string, tell: (boot: Ipv6Boot) => v
   }
 }
 
-/** Undefined for any other message. Never throws. */
+/** Parses a firmware boot request. Returns undefined for any other message, and never throws. */
 export function readIpv6Boot(bytes: Buffer, sender: string): Ipv6Boot | undefined {
   if (bytes[0] !== SOLICIT) return undefined;
   const options = new Map<number, Buffer>();
   for (let at = 4; at + 4 <= bytes.length; at += 4 + bytes.readUInt16BE(at + 2))
     options.set(bytes.readUInt16BE(at), bytes.subarray(at + 4, at + 4 + bytes.readUInt16BE(at + 2)));
-  // After the vendor's number and a length.
+  // Skip the enterprise number and the length field.
   const vendor = options.get(OPTION.vendorClass)?.toString('latin1', 6) ?? '';
   const protocol = (['PXE', 'HTTP'] as const).find((name) => vendor.startsWith(`${name}Client`));
   // iPXE asks on both protocols at once, and names itself in the user class.
@@ -58,7 +58,7 @@ export function readIpv6Boot(bytes: Buffer, sender: string): Ipv6Boot | undefine
   return { protocol, ...(mac !== undefined && { mac }), ...(uuid !== undefined && { uuid }) };
 }
 
-/** Firmware makes its link-local address of the MAC (EUI-64). */
+/** Recovers the MAC from the firmware's link-local address (EUI-64). */
 function macIn(sender: string): string | undefined {
   const [address = ''] = sender.split('%');
   if (!ipaddr.IPv6.isValid(address)) return undefined;

@@ -1,10 +1,10 @@
-/** The addresses of machines, where this server gives them out: reservations of the cluster file, and a range for all others. */
+/** Address leases for full DHCP mode: reservations from the cluster file, and a range for all other machines. */
 
 export interface LeasePlan {
   /** First and last address of the range, as numbers. */
   readonly from: number;
   readonly to: number;
-  /** By MAC. No other machine ever gets these addresses. */
+  /** Reservations by MAC. No other machine ever gets these addresses. */
   readonly reserved: ReadonlyMap<string, Reservation>;
   /** Addresses that are in use already: of this server, of the gateway, a VIP. */
   readonly taken: ReadonlySet<string>;
@@ -16,19 +16,19 @@ export interface Reservation {
 }
 
 export interface LeaseBookParts {
-  /** As the cluster file is now. */
+  /** The plan from the current cluster file. */
   plan(): LeasePlan;
   /** Addresses that were given out before this server was started, by MAC. */
   readonly kept?: ReadonlyMap<string, string>;
-  /** Called when a machine has another address than before: to be kept. */
+  /** Called when a machine's address changes, so that the lease can be persisted. */
   onLease(mac: string, address: string): void;
   now(): number;
 }
 
 export const LEASE_MS = 60 * 60_000;
-/** An offer that is not accepted is free again soon. */
+/** How long an offered address is held for the client. */
 const OFFER_MS = 30_000;
-/** Another machine uses it; this server did not give it out. */
+/** How long to avoid an address that a client found in use by another machine. */
 const DECLINED_MS = 10 * 60_000;
 
 interface Lease {
@@ -39,7 +39,7 @@ interface Lease {
 
 export class LeaseBook {
   readonly #parts: LeaseBookParts;
-  /** By MAC, never by what the client calls itself: firmware, iPXE and Talos on one machine call it three different things. */
+  /** Leases by MAC, not by client id: firmware, iPXE and Talos on one machine send three different ids. */
   readonly #leases = new Map<string, Lease>();
   readonly #declined = new Map<string, number>();
 
@@ -49,7 +49,7 @@ export class LeaseBook {
       this.#leases.set(mac, { address, until: parts.now() + LEASE_MS, isTaken: true });
   }
 
-  /** Undefined when none is left. The same machine is offered the same address as before. */
+  /** Offers an address, preferring the machine's previous one. Undefined if none is free. */
   offer(mac: string, wanted?: string): string | undefined {
     const address = this.#choose(mac, wanted);
     const held = this.#leases.get(mac);
@@ -58,7 +58,7 @@ export class LeaseBook {
     return address;
   }
 
-  /** Whether the machine may have this address; from then on it is its own. */
+  /** Leases the address to the machine. Returns false if the machine may not have it. */
   take(mac: string, address: string): boolean {
     if (this.#choose(mac, address) !== address) return false;
     const before = this.#leases.get(mac);
@@ -71,7 +71,7 @@ export class LeaseBook {
     return this.#parts.plan().reserved.has(mac) || this.#leases.get(mac)?.isTaken === true;
   }
 
-  /** It took another server's offer, or gives its address back. */
+  /** Drops the lease when the machine releases it or accepts another server's offer. */
   forget(mac: string): void {
     this.#leases.delete(mac);
   }
@@ -94,7 +94,7 @@ export class LeaseBook {
     for (const address of [this.#leases.get(mac)?.address, wanted])
       if (address !== undefined && isInRange(address) && isFree(address)) return address;
     const size = to - from + 1;
-    // By its MAC, so that two servers with the same file offer it the same.
+    // Start at a hash of the MAC, so that two servers with the same cluster file offer the same address.
     const start = [...mac].reduce((sum, character) => (sum * 31 + character.charCodeAt(0)) % 1_000_003, 7) % size;
     for (let step = 0; step < size; step += 1) {
       const address = textOf(from + ((start + step) % size));

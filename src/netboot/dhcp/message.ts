@@ -1,6 +1,6 @@
 /**
- * DHCP messages as bytes and as data (RFC 2131 §2, options by RFC 2132, long ones by RFC 3396). Reading never throws: firmware sends what
- * it likes, and so does everybody else on a network.
+ * Parses and serializes DHCP messages (RFC 2131 §2, options: RFC 2132, long options: RFC 3396). Parsing never throws, since any device on the
+ * network may send malformed packets.
  */
 
 export interface DhcpMessage {
@@ -15,7 +15,7 @@ export interface DhcpMessage {
   readonly ciaddr: string;
   readonly yiaddr: string;
   readonly siaddr: string;
-  /** The relay through which it came; 0.0.0.0 from the same network. */
+  /** The relay's address, or 0.0.0.0 if the message was not relayed. */
   readonly giaddr: string;
   /** At most 16 bytes. */
   readonly chaddr: Uint8Array;
@@ -23,7 +23,7 @@ export interface DhcpMessage {
   readonly sname: string;
   /** At most 127 characters of Latin-1. */
   readonly file: string;
-  /** In the order in which they are written. */
+  /** Options in wire order. */
   readonly options: ReadonlyMap<number, Uint8Array>;
 }
 
@@ -68,12 +68,12 @@ const MAGIC = 0x63_82_53_63;
 const OPTIONS_AT = 240;
 /** Old clients and relays drop anything shorter (RFC 1542 §2.1). */
 const SHORTEST = 300;
-/** Far more than firmware and relays write. */
+/** Maximum message size, far above what firmware and relays send. */
 const LONGEST = 4_096;
 const PAD = 0;
 const END = 255;
 
-/** Undefined for what is no DHCP message. An option that is cut off at the end is left out. */
+/** Returns undefined if the bytes are not a DHCP message. A truncated last option is dropped. */
 export function parseDhcpMessage(bytes: Uint8Array): DhcpMessage | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (buffer.length < OPTIONS_AT || buffer.length > LONGEST || buffer.readUInt32BE(236) !== MAGIC) return undefined;
@@ -121,7 +121,7 @@ export function serializeDhcpMessage(message: DhcpMessage): Uint8Array {
   ] as const)
     head.set(addressBytes(address), at);
   head.set(message.chaddr, 28);
-  // One byte stays: both end with a zero.
+  // Leave one byte in each field for the terminating zero.
   head.write(message.sname.slice(0, 63), 44, 'latin1');
   head.write(message.file.slice(0, 127), 108, 'latin1');
   head.writeUInt32BE(MAGIC, 236);

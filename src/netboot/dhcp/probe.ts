@@ -1,4 +1,4 @@
-/** Asks who gives out addresses on a network, and who else tells machines from where to boot: as a machine with PXE would, without taking the offer. */
+/** Discovers the DHCP and boot servers on a network by sending a PXE request, without accepting any offer. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, type Clock, type Random } from '../../base/system.ts';
@@ -19,40 +19,40 @@ import {
 export interface FoundDhcpServer {
   readonly address: string;
   readonly givesAddresses: boolean;
-  /** It wants to be the boot server of this network. */
+  /** The boot file that the server offers, if it acts as a boot server. */
   readonly bootFile?: string;
-  /** Its boot file for BIOS; `bootFile` is the one for UEFI where it has both. */
+  /** The boot file for BIOS. If the server offers both, `bootFile` is the one for UEFI. */
   readonly biosFile?: string;
-  /** From where that file is to be fetched, where it names a server. */
+  /** The server that hosts the boot file, if the offer names one. */
   readonly nextServer?: string;
 }
 
 export interface ProbeOptions {
-  /** Of the interface through which is asked. */
+  /** The address of the interface to probe from. */
   readonly address: string;
-  /** Its own: the server offers the address that it has anyway. */
+  /** That interface's real MAC, so that servers offer the address it already has. */
   readonly mac: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly signal?: AbortSignal;
-  /** An address from this server does not end the wait for others. */
+  /** An offer from this server does not end the wait for other servers. */
   readonly besides?: string;
-  /** No server has offered an address in the usual time, and the wait goes on. */
+  /** Called if no server has offered an address within the usual time. The probe continues. */
   onSilence?(): void;
 }
 
-/** Servers that look first whether an address is free take three seconds for it. */
+/** Allows for servers that spend three seconds checking whether an address is free. */
 const USUAL_MS = 4_000;
 /** As long as iPXE waits for an offer: 1, 2, 4 and 8 seconds (config/dhcp.h). */
 export const LONGEST_PROBE_MS = 15_000;
 const LOOK_MS = 500;
 
-/** Option 93. Routers name boot files by firmware. */
+/** Client architectures (option 93). Routers offer a different boot file for each. */
 const [BIOS, UEFI] = [0, 7];
 
 /**
- * Takes four seconds where a server offers an address by then; else it asks again, for up to fifteen. Undefined where it cannot be asked, because
- * another program has the port of DHCP clients.
+ * Takes four seconds if a server offers an address by then, and otherwise retries for up to fifteen. Returns undefined if another program
+ * holds the DHCP client port.
  */
 export async function findDhcpServers(options: ProbeOptions): Promise<readonly FoundDhcpServer[] | undefined> {
   const { address, mac, clock, random, signal, besides } = options;
@@ -68,7 +68,7 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
     const speaker = await open(sockets, address);
     speaker.setBroadcast(true);
     for (let ms = 0, isOffered = false; ms < (isOffered ? USUAL_MS : LONGEST_PROBE_MS); ms += LOOK_MS) {
-      // Before the sleep, which leaves that server time for its second answer.
+      // Check before sleeping, so that the server has time to send a second reply.
       isOffered = [...found.values()].some((one) => one.givesAddresses && one.address !== besides);
       if (!isOffered && ms === USUAL_MS) options.onSilence?.();
       if (!isOffered && ms % USUAL_MS === 0)

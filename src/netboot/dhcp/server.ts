@@ -1,6 +1,6 @@
 /**
- * DHCP on the network: ports 67 and 4011 of one address. It lives beside the DHCP server of the network, also on the same host: both get every
- * broadcast, and this one answers only machines that want to boot.
+ * The DHCP sockets: ports 67 and 4011 of one address. This server can run alongside the network's DHCP server, even on the same host: both
+ * receive every broadcast, and this one answers only boot requests.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -26,14 +26,14 @@ export interface DhcpServerOptions {
   readonly server: BootServer;
   readonly clock: Clock;
   planFor(client: BootClient): BootPlan;
-  /** Where no other server gives out addresses: elsewhere it works beside the one that does. */
+  /** Set if this server also leases addresses. Otherwise it acts as a proxyDHCP server. */
   readonly leases?: Leases;
   readonly sockets?: PassedSockets;
   tell(event: DhcpEvent): void;
 }
 
 export interface Leases {
-  /** As the cluster file is now: the server's own network first, then those behind relays. */
+  /** The networks in the current cluster file: the server's own first, then those behind relays. */
   networks(): readonly LeasedNetwork[];
 }
 
@@ -47,15 +47,15 @@ export type DhcpEvent =
   | { readonly kind: 'address'; readonly mac: string; readonly address: string; readonly by: string }
   | { readonly kind: 'problem'; readonly why: string };
 
-/** Answers to one machine that are remembered: those of every file that it is led to, each asked for several times. */
+/** Replies remembered per machine: enough for several requests for each candidate boot file. */
 const MOST_TOLD = 32;
 const WARN_AGAIN_MS = 10 * 60_000;
 const EVERYBODY = '255.255.255.255';
 
 export interface DhcpServer {
-  /** False: port 67 is taken, and the DHCP server there has to send machines here. */
+  /** False if another DHCP server holds port 67. That server must then direct machines here. */
   readonly hearsBroadcasts: boolean;
-  /** The machine has its image: when it comes back it starts anew, and is in no loop. */
+  /** Resets boot loop detection once the machine has fetched its image. */
   hasBooted(mac: string): void;
   close(): void;
 }
@@ -93,7 +93,7 @@ class DhcpCore implements DhcpServer {
       this.#tellAll = (reply) => socket.send(reply, 68, EVERYBODY);
       return;
     }
-    // Broadcasts arrive only where all addresses are listened at.
+    // Only a socket bound to all addresses receives broadcasts.
     this.hearsBroadcasts = await this.#listen(67, { isShared: true }).then(
       () => true,
       (reason: unknown) => {
@@ -130,8 +130,8 @@ class DhcpCore implements DhcpServer {
   }
 
   /**
-   * Bound to the interface's own address, a broadcast leaves through that interface. It is connected, or it would be handed the renewals that
-   * machines send to a DHCP server on this host.
+   * Opens the socket for sending broadcasts. Binding to the interface's address selects that interface. The socket is connected so that it
+   * does not receive renewals meant for a DHCP server on this host.
    */
   async #openSpeaker(address: string): Promise<Socket> {
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
@@ -163,7 +163,7 @@ class DhcpCore implements DhcpServer {
     if (givesAddresses) {
       if (isRequest) this.#warnOfSecondServer(message, now);
       this.#answerFully(socket, leased, message, answer);
-      // When it takes its address it was told already.
+      // Do not report a DHCPREQUEST: the same answer was reported with the offer.
       if (answer.kind !== 'ordinary' && !isRequest) tell({ kind: 'answer', port, answer });
       return;
     }
@@ -192,7 +192,7 @@ class DhcpCore implements DhcpServer {
     if (leased !== undefined) tell({ kind: 'address', ...leased, by: server.address });
   }
 
-  /** One that was off or too slow at the start, or that is behind a relay, shows only when a machine takes its offer. */
+  /** A second DHCP server that the startup probe missed (off, slow or behind a relay) only shows when a machine accepts its offer. */
   #warnOfSecondServer(request: DhcpMessage, now: number): void {
     const { server, tell } = this.#options;
     const other = chosenServer(request);
@@ -216,12 +216,12 @@ class DhcpCore implements DhcpServer {
 interface ListenAddress {
   /** Absent: all addresses of this computer. */
   readonly address?: string;
-  /** It is bound already. */
+  /** The file descriptor of an already bound socket. */
   readonly descriptor?: number | undefined;
 }
 
 async function bind(socket: Socket, port: number, { address, descriptor }: ListenAddress): Promise<void> {
-  // For a descriptor the event comes during the call.
+  // Subscribe first: with a descriptor, the event fires synchronously inside `bind`.
   const listening = once(socket, 'listening');
   try {
     if (descriptor !== undefined) socket.bind({ fd: descriptor });
@@ -241,12 +241,12 @@ export interface PortPlace {
   readonly port: number;
 }
 
-/** Why a port could not be had, and what to do: what people meet first when they start a boot server. */
+/** Explains why a port could not be opened and how to fix it. This is often the first error that users see. */
 export function portProblem(reason: unknown, { protocol, address, port }: PortPlace): IchorError {
   const code = codeOf(reason);
   const hints: Readonly<Record<string, string>> = {
-    EACCES: `Ports below 1024 take a right: run it as root, or give Node.js CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=).`,
-    EADDRINUSE: `Another program has it: \`ss -lnp 'sport = :${port}'\` names it.`,
+    EACCES: `Ports below 1024 are privileged: run it as root, or give Node.js CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=).`,
+    EADDRINUSE: `Another program uses the port. Find it with \`ss -lnp 'sport = :${port}'\`.`,
     EADDRNOTAVAIL: 'This computer does not have that address.',
   };
   return new IchorError(

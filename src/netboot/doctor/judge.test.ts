@@ -86,7 +86,10 @@ describe('what keeps machines from a boot server', () => {
     const { closed: _, ...unread } = WELL;
     const hints = (isRoot: boolean) => judgeNetboot({ ...unread, isRoot }).flatMap(({ hint }) => hint ?? []);
 
-    expect([hints(false), hints(true)]).toEqual([['That takes root.'], [expect.stringContaining('nft')]]);
+    expect([hints(false), hints(true)]).toEqual([
+      ['Reading its rules requires root.'],
+      [expect.stringContaining('nft')],
+    ]);
   });
 
   // @proves S4-51
@@ -133,7 +136,7 @@ describe('what keeps machines from a boot server', () => {
       'to boot http://10.0.4.2/',
       'PXE-4',
     ],
-    ['a firewall', { closed: ['UDP 4011'] }, 'does not name UDP 4011', 'PXE-4'],
+    ['a firewall', { closed: ['UDP 4011'] }, 'has no rule for UDP 4011', 'PXE-4'],
     [
       'a file that is not there',
       { fetched: [{ url: 'http://10.0.4.2:8080/a', problem: 'status 404' }] },

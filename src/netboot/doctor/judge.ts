@@ -1,4 +1,4 @@
-/** Finds problems that keep machines from a boot server, as far as the server's own computer can see them. Pure. */
+/** Diagnoses why machines cannot reach a boot server, from evidence gathered on the server's computer. Pure. */
 import { isInside } from '../../spec/ip.ts';
 import { stuckMachine, type Timelines } from '../boot/timeline.ts';
 import { LONGEST_PROBE_MS, type FoundDhcpServer } from '../dhcp/probe.ts';
@@ -10,41 +10,41 @@ export interface NetbootEvidence {
   readonly address: string;
   /** `http://10.0.4.2:8080` */
   readonly http: string;
-  /** The program that answers at its HTTP port. */
+  /** Which program answers on the boot server's HTTP port. */
   readonly server: 'running' | 'other' | 'none';
-  /** What that server cannot do at present, in its own words. */
+  /** The problems that the running server reports. */
   readonly problems: readonly string[];
   readonly remote: readonly RemoteNetwork[];
   /** False: all nodes are in `remote`. */
   readonly hasLocalNodes: boolean;
-  /** Of the boot servers on this computer. */
+  /** The machines' progress, as recorded by the boot servers on this computer. */
   readonly timelines: Timelines;
   readonly now: number;
   readonly isRoot: boolean;
-  /** Offers to a machine that wants to boot; absent: the test was not possible. */
+  /** The DHCP offers for a test boot request. Absent if the probe could not run. */
   readonly offers?: readonly FoundDhcpServer[];
   /** Ports that a boot server needs and that another program has. */
   readonly taken: readonly TakenPort[];
-  /** In a container with its own network. */
+  /** True in a container with its own network. */
   readonly isContained: boolean;
-  /** Of the ports that are needed, those that the firewall does not name although it lets in only what it names; absent: it was not read. */
+  /** Required ports that no rule of a default-deny firewall mentions. Absent if the rules were not read. */
   readonly closed?: readonly string[];
-  /** The files that were fetched in the way of machines. */
+  /** The results of downloading the boot files as a machine would. */
   readonly fetched: readonly FetchedThing[];
 }
 
 export interface TakenPort {
   readonly name: string;
-  /** `dnsmasq (812)`, where the system tells. */
+  /** The owning process, if known: `dnsmasq (812)`. */
   readonly owner?: string;
-  /** A boot server lives with that. */
+  /** True if the boot server can run even though the port is in use. */
   readonly isShared: boolean;
 }
 
 export interface FetchedThing {
   /** `tftp://10.0.4.2/snponly.efi` */
   readonly url: string;
-  /** Absent: it is there. */
+  /** Absent if the download succeeded. */
   readonly problem?: string;
 }
 
@@ -79,7 +79,7 @@ export function judgeNetboot(evidence: NetbootEvidence): readonly NetbootCheck[]
 /** The networks that Docker and Podman make for containers by default. */
 const CONTAINER_NETWORKS = ['172.16.0.0/12', '10.88.0.0/15'];
 
-/** Where the DHCP server of the network answers, broadcasts arrive: a container may have an address in that network itself. */
+/** Whether this is a container that broadcasts cannot reach. A reply from the network's DHCP server proves that they do arrive. */
 function isCutOff({ isContained, offers = [], address }: NetbootEvidence): boolean {
   const isBehindNat = isContained && CONTAINER_NETWORKS.some((network) => isInside(address, network));
   return isBehindNat && !offers.some((one) => one.givesAddresses && one.address !== address);
@@ -95,13 +95,13 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
   const checks = blocked.map(({ name, owner }): NetbootCheck => ({
     state: 'wrong',
     message: `${name} is taken${owner === undefined ? '' : ` by ${owner}`}: no boot server can start here`,
-    hint: 'End that program, or serve from another computer. For HTTP `--listen IP:PORT` takes another port.',
+    hint: 'Stop that program, or serve from another computer. To change the HTTP port, use `--listen IP:PORT`.',
   }));
   if (checks.length > 0) return checks;
   return [
     {
       state: 'wrong',
-      message: `No boot server runs at ${address}: what it hands out was not tried`,
+      message: `No boot server runs at ${address}, so downloads were not tested`,
       hint: 'Start `ichor serve netboot`, and ask again while it runs.',
     },
   ];
@@ -113,7 +113,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
     return [
       {
         state: 'unknown',
-        message: 'Who else answers machines was not asked: another program has UDP port 68',
+        message: 'The search for other DHCP servers was skipped: another program uses UDP port 68',
         hint: 'Run it as root, or while no DHCP client renews its address.',
       },
     ];
@@ -131,7 +131,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
     checks.push({
       state: 'unknown',
       message: 'The boot server did not answer a machine that it does not know',
-      hint: 'That is right with `--unknown ignore`. Else its UDP port 67 is closed, or another program has it.',
+      hint: 'This is expected with `--unknown ignore`. Otherwise UDP port 67 is blocked, or another program uses it.',
       symptom: 'PXE-1',
     });
   return checks;
@@ -158,7 +158,7 @@ function judgeAddresses(
     {
       state: 'wrong',
       message: `No DHCP server gives out addresses on this network: none has answered within ${LONGEST_PROBE_MS / 1000} s`,
-      hint: `Switch on the router’s, or check that this computer is in the machines’ network.${isContained ? ' A container needs `--network host`.' : ''}`,
+      hint: `Switch on the router’s DHCP server, or check that this computer is in the machines’ network.${isContained ? ' A container needs `--network host`.' : ''}`,
       symptom: 'PXE-1',
     },
   ];
@@ -202,14 +202,14 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
 }
 
 function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootCheck[] {
-  const hint = isRoot ? 'Neither nft nor iptables could list its rules here.' : 'That takes root.';
-  if (closed === undefined) return [{ state: 'unknown', message: 'The firewall was not looked at', hint }];
+  const hint = isRoot ? 'Neither nft nor iptables could list its rules here.' : 'Reading its rules requires root.';
+  if (closed === undefined) return [{ state: 'unknown', message: 'The firewall was not checked', hint }];
   if (closed.length === 0) return [{ state: 'right', message: 'The firewall lets machines in' }];
   return [
     {
       state: 'wrong',
-      message: `The firewall lets in only what it names, and does not name ${closed.join(', ')}`,
-      hint: 'Open these ports to the machines’ network, and UDP from it to high ports, through which TFTP sends files.',
+      message: `The firewall drops traffic by default, and has no rule for ${closed.join(', ')}`,
+      hint: 'Open these ports to the machines’ network. Also allow UDP from there to high ports, which TFTP uses for transfers.',
       symptom: 'PXE-4',
     },
   ];
@@ -231,8 +231,8 @@ function judgeFetched({ fetched }: NetbootEvidence): readonly NetbootCheck[] {
 }
 
 /**
- * By the rules of nftables or iptables as text. They are not run through: where only what they name is let in, a port that no rule names
- * is closed for certain. `needed`: `UDP 67`.
+ * Finds closed ports in the text of nftables or iptables rules, without evaluating them: under a drop policy, a port that no rule mentions is
+ * closed. Entries of `needed` look like `UDP 67`.
  */
 export function closedIn(rules: string, needed: readonly string[]): readonly string[] {
   const isStrict = /hook input [^}]*?policy drop|-P INPUT DROP/.test(rules);

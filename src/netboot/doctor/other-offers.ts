@@ -1,4 +1,4 @@
-/** Judges the boot file that another DHCP server names. iPXE and EDK2 prefer our offer; other firmware may follow that one. Pure. */
+/** Checks the boot file that another DHCP server offers. iPXE and EDK2 prefer our offer, but other firmware may not. Pure. */
 import type { FoundDhcpServer } from '../dhcp/probe.ts';
 import { FIRMWARE } from '../firmware.ts';
 import { servedPath } from '../served-path.ts';
@@ -12,7 +12,7 @@ export interface OfferProblem {
 const HINT =
   'Take the boot file and the boot server out of its DHCP settings (filename, next-server, options 60, 66 and 67): Ichor needs none of them.';
 
-/** Undefined where the server names no file, or one with which every machine boots from the server at `address` and `http`. */
+/** Returns undefined if the offer has no boot file, or if it correctly sends every machine to our server (`address` and `http`). */
 export function problemOfOffer(offer: FoundDhcpServer, address: string, http: string): OfferProblem | undefined {
   const { bootFile, biosFile } = offer;
   const from = offer.nextServer ?? offer.address;
@@ -33,7 +33,8 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
         hint: HINT,
         symptom: 'PXE-5',
       };
-    // UEFI is given its own iPXE in place of that for BIOS (`tftp/boot-file.ts`); the reverse cannot be told from a request.
+    // A UEFI client that requests the BIOS binary gets the right one (`tftp/boot-file.ts`). The reverse mistake cannot be detected from a
+    // request.
     if (file === biosFile && firmware.name !== 'bios')
       return { message: `${sends}, also those with BIOS, which cannot run it`, hint: HINT, symptom: 'PXE-6' };
   }

@@ -1,4 +1,4 @@
-/** Finds the nodes that the cluster file puts into another network than the boot server's: their broadcasts reach it only through a relay. Pure. */
+/** Finds nodes outside the boot server's network, whose broadcasts reach the server only through a relay. Pure. */
 import { plural } from '../../base/plural.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -15,7 +15,7 @@ interface Link {
   readonly cidr: string;
 }
 
-/** A node counts as local where the file does not say otherwise. A machine may also boot in another network than it runs in. */
+/** A node counts as local unless the cluster file says otherwise. Note that a machine may boot in one network and run in another. */
 export function remoteNetworks({ nodes, network }: Cluster, own: Link): readonly RemoteNetwork[] {
   const found = new Map<string, string[]>();
   for (const node of nodes) {

@@ -1,4 +1,4 @@
-/** Everything that an existing boot server and DHCP server need, as files: path to content. Pure; images are not among them. */
+/** Generates the files that an existing boot server and DHCP server need, except images, as a map from path to content. Pure. */
 import type { BootTarget } from '../boot-target.ts';
 import { autoexecScript, leadScript, machineScript, scriptNames } from '../ipxe/script.ts';
 import { dnsmasqProxy, dnsmasqServer } from './dnsmasq.ts';
@@ -20,7 +20,7 @@ export function netbootFiles(request: NetbootRequest): ReadonlyMap<string, strin
   ]);
 }
 
-/** For machines whose DHCP must stay as it is: stock iPXE on a stick runs the script beside it. */
+/** Files for a USB stick, for networks whose DHCP cannot be changed. Stock iPXE runs the script next to its binary. */
 function stickFiles(script: string): readonly (readonly [string, string])[] {
   return [
     ['stick/autoexec.ipxe', script],

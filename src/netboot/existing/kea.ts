@@ -1,9 +1,9 @@
-/** Configuration for Kea: classes, option definitions and reservations, as a whole `Dhcp4` of which the parts are taken over. */
+/** Configuration for Kea: a complete `Dhcp4` object from which users copy the classes, option definitions and reservations. */
 import { networkOf, parseCidr } from '../../spec/ip.ts';
 import { MADE_BY } from '../ipxe/script.ts';
 import { firmwareFor, httpFirmwareFor, withoutMac, type DhcpRequest } from './request.ts';
 
-/** Kea reads comments in JSON (`//`), which its `-t` takes as well. */
+/** Kea accepts `//` comments in JSON, also in its `-t` check. */
 export function keaDhcp4(request: DhcpRequest): string {
   const comment = `// For Kea: take client-classes, option-def and the reservations over into your kea-dhcp4.conf; ${MADE_BY}.`;
   const comments = [comment, ...withoutMac(request).map((line) => `// ${line}`)];
@@ -24,7 +24,7 @@ function dhcp4(request: DhcpRequest): unknown {
   };
 }
 
-/** Classes that ask for KNOWN are judged once the reservation is found, so that other machines boot as before. */
+/** Kea evaluates classes that test KNOWN after the reservation lookup, so other machines are unaffected. */
 function classesOf(request: DhcpRequest): readonly unknown[] {
   const { script, server, tftp } = request;
   const isIpxe = "substring(option[77].hex,0,4) == 'iPXE' or option[175].exists";

@@ -29,7 +29,7 @@ function findIn(bytes: Buffer): string | undefined {
 
 type Pattern = readonly [what: string, matches: (text: string) => boolean];
 
-/** In YAML or JSON. */
+/** Patterns for YAML and JSON files. */
 const TEXT_FILES: readonly Pattern[] = [
   ['a machine config', (text) => hasKey(text, 'machine') && hasKey(text, 'token|key|ca')],
   ['a secrets bundle', (text) => hasKey(text, 'trustdinfo|bootstraptoken')],
@@ -43,7 +43,7 @@ const TOKEN =
   /(?:token|secret|(?:private|preshared|auth|api|access)[_-]?key)["']?[ \t]*[:=][ \t]*["']?(?=[\w+/.=-]{0,200}\d)[\w+/.=-]{16}/i;
 const PASSWORD = /(?:password|passphrase)["']?[ \t]*[:=][ \t]*["']?(?![$<{|>])[^\s"']{6}/i;
 
-/** These are exact enough for binary files too. */
+/** Patterns that are specific enough for binary files too. */
 const KEYS: readonly Pattern[] = [
   ['a private key', (text) => PEM_KEY.test(text) || hasEncodedKey(text)],
   ['an age key', (text) => /AGE-SECRET-KEY-(?:PQ-)?1[0-9A-Z]{58}/.test(text)],
@@ -81,7 +81,7 @@ function decode(bytes: Buffer): string {
 const ZIP_ENTRY = Buffer.from('PK\x03\x04', 'latin1');
 const MOST_ZIP_ENTRIES = 1_000;
 
-/** The content itself, then what is compressed in it. */
+/** Yields the content itself, then its decompressed gzip or zip entries. */
 function* unpack(content: Buffer): Generator<Buffer> {
   yield content;
   if (content.toString('hex', 0, 2) === '1f8b') yield inflateStart(gunzipSync, content);
@@ -93,7 +93,7 @@ function* unpack(content: Buffer): Generator<Buffer> {
   }
 }
 
-/** Unpacks as much of the start as fits into memory; nothing of damaged data. */
+/** Decompresses as much of the start as fits the size limit. Returns an empty buffer for corrupt data. */
 function inflateStart(inflate: (packed: Buffer, options: ZlibOptions) => Buffer, packed: Buffer): Buffer {
   for (const length of [SEARCHED_BYTES / 4, 2 ** 18, 2 ** 14]) {
     try {

@@ -31,7 +31,7 @@ it.each([
 // @proves S4-74
 it('leads no machine to a config that lies open', () => {
   expect(find({ mac: '00:23:24:00:00:01' })?.args).toEqual(['a=1']);
-  expect(readMatchboxTree(TREE).problems.join('\n')).toContain('profiles/talos.json leads to a machine config');
+  expect(readMatchboxTree(TREE).problems.join('\n')).toContain('profiles/talos.json sets talos.config');
 });
 
 // @proves F4-8
@@ -49,10 +49,10 @@ it('names groups that can never be chosen, and profiles that are not there', () 
 
   for (const problem of [
     'groups/default.json wants the profile "gone", which is not there',
-    'groups/placeholder.json is for no machine: "AA:BB:CC:.." is no MAC address',
+    'groups/placeholder.json matches no machine: "AA:BB:CC:.." is not a MAC address',
     /groups\/(twice|by-mac)\.json is never chosen/,
-    'groups/shout.json is for no machine: its selector has to say mac, not MAC',
-    'groups/comment.json is no JSON',
+    'groups/shout.json matches no machine: its selector has to say mac, not MAC',
+    'groups/comment.json is not valid JSON',
   ])
     expect(problems.join('\n')).toMatch(problem);
 });

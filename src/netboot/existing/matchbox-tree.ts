@@ -1,6 +1,6 @@
 /**
- * An existing data folder of matchbox, served as matchbox serves it: which group is for a machine, and what its profile boots. What could never work
- * there is named instead of being skipped. Pure; files come in as text.
+ * Reads an existing matchbox data folder and matches machines to groups and profiles as matchbox does. Broken entries are reported, not
+ * silently skipped. Pure; files are passed as text.
  */
 import { parseJsonFile } from '../../base/json-file.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
@@ -8,9 +8,9 @@ import { commandEndIn } from '../ipxe/words.ts';
 import { parseMac } from '../mac.ts';
 
 export interface MatchboxTree {
-  /** Its mistakes, for a person. */
+  /** Errors found in the folder, as messages for the user. */
   readonly problems: readonly string[];
-  /** `labels`: the labels that the machine sends in the query. Undefined: no group fits, or its group has no profile. */
+  /** Matches the labels from a machine's query string. Undefined if no group matches or the group has no profile. */
   find(labels: ReadonlyMap<string, string>): MatchboxBoot | undefined;
 }
 
@@ -18,7 +18,7 @@ export interface MatchboxBoot {
   readonly group: string;
   readonly kernel: string;
   readonly initrd: readonly string[];
-  /** Without those that lead to a config: machine configs do not lie open here. */
+  /** The kernel arguments without `talos.config*`, because this server does not expose machine configs openly. */
   readonly args: readonly string[];
 }
 
@@ -28,7 +28,7 @@ interface Group {
   readonly selector: readonly (readonly [string, string])[];
 }
 
-/** By the path under the folder, `groups/cp-1.json`. */
+/** `files` is keyed by relative path, such as `groups/cp-1.json`. */
 export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTree {
   const problems: string[] = [];
   const groups: Group[] = [];
@@ -37,11 +37,11 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
     const [folder = '', name = ''] = path.split('/');
     const value = parsed(text);
     const id = name.replace(/\.json$/, '');
-    if (value === undefined) problems.push(`${path} is no JSON: matchbox skips it, and so does this server`);
+    if (value === undefined) problems.push(`${path} is not valid JSON: matchbox skips it, and so does this server`);
     else if (folder === 'groups') groups.push(groupOf(id, value));
     else if (folder === 'profiles') profiles.set(id, profileOf(path, value, problems));
   }
-  // Those that want the most come first, then by their text, the last one first.
+  // Groups with more selectors come first. Ties are sorted by selector text, descending.
   const sorted = groups.toSorted(
     (one, other) => other.selector.length - one.selector.length || (textOf(one) < textOf(other) ? 1 : -1),
   );
@@ -86,12 +86,12 @@ function profileOf(
     );
     return { kernel: '', initrd: [], args: [] };
   }
-  // matchbox joins all of them with blanks, so that the kernel's entry and each of the others may hold several arguments.
+  // matchbox joins the entries with spaces, so any of them, even the kernel's, may hold several arguments.
   const [file = '', ...args] = [kernel.trim(), ...entries].join(' ').trimEnd().split(/\s+/);
   const isConfig = (argument: string): boolean => /^"?talos\.config(?:[.=]|$)/.test(argument);
   if (args.some(isConfig))
     problems.push(
-      `${path} leads to a machine config by talos.config: machines are told of the guarded one instead (--arm), or wait in maintenance`,
+      `${path} sets talos.config, which is ignored: machines use the protected config server instead (--arm), or wait in maintenance`,
     );
   return { kernel: file, initrd, args: args.filter((argument) => !isConfig(argument)) };
 }
@@ -110,9 +110,9 @@ function deadGroups(groups: readonly Group[], profiles: ReadonlyMap<string, unkn
       );
     for (const [key, value] of group.selector) {
       if (key === 'mac' && parseMac(value) === undefined)
-        problems.push(`${place} is for no machine: ${JSON.stringify(value)} is no MAC address`);
+        problems.push(`${place} matches no machine: ${JSON.stringify(value)} is not a MAC address`);
       else if (!LABELS.has(key) && LABELS.has(key.toLowerCase()))
-        problems.push(`${place} is for no machine: its selector has to say ${key.toLowerCase()}, not ${key}`);
+        problems.push(`${place} matches no machine: its selector has to say ${key.toLowerCase()}, not ${key}`);
     }
     const before = seen.get(textOf(group));
     if (before === undefined) seen.set(textOf(group), group.id);

@@ -1,12 +1,12 @@
 /**
- * Groups and profiles for a matchbox server. A file's name is the id by which matchbox looks it up; a group that is
- * not valid JSON is skipped by it without an error, and its machine gets the default group's image, so that they are written whole.
+ * Generates groups and profiles for a matchbox server, which looks them up by file name. Files are written whole: matchbox silently skips a
+ * group with invalid JSON, and the machine then gets the default group's image.
  */
 import type { BootTarget, NetbootImage } from '../boot-target.ts';
 import { imagesOf, profileKey } from '../boot-target.ts';
 import { MADE_BY } from '../ipxe/script.ts';
 
-/** Path under matchbox' data folder, to content. */
+/** Returns file contents by path, relative to the matchbox data folder. */
 export function matchboxFiles(targets: readonly BootTarget[], server: string): ReadonlyMap<string, string> {
   const profiles = profileIds(imagesOf(targets));
   const files = new Map<string, string>();

@@ -8,7 +8,7 @@ export type PublicFile = { readonly kind: 'file'; readonly file: ServedFile } | 
 
 export interface Withheld {
   readonly kind: 'keys' | 'hidden' | 'link';
-  /** Under the folder. */
+  /** The path relative to the folder. */
   readonly path: string;
   /** Follows the path in a sentence: "looks like a talosconfig". */
   readonly why: string;
@@ -16,14 +16,14 @@ export interface Withheld {
 
 export class PublicFolder {
   readonly #folder: string;
-  /** By real path. A file is searched again when it has changed. */
+  /** Scan results by real path. A file is scanned again when it changes. */
   readonly #searched = new Map<string, { readonly stamp: string; readonly found: string | undefined }>();
 
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** Judges the file as it is now. What cannot be read is missing. */
+  /** Checks the file's current content. An unreadable file counts as missing. */
   find(path: string): PublicFile {
     try {
       return this.#judge(path);

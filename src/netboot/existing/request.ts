@@ -1,33 +1,33 @@
-/** The request for files for existing servers, and the data for the snippets for DHCP servers. */
+/** Inputs for generating the files for existing boot servers and DHCP servers. */
 import type { BootTarget } from '../boot-target.ts';
 import { FIRMWARE, HTTP_FIRMWARE, type FirmwareKind } from '../firmware.ts';
 
 export interface NetbootRequest {
   readonly cluster: string;
   readonly targets: readonly BootTarget[];
-  /** Every URL is made of it: `http://10.0.4.2:8080`. */
+  /** The base of every URL: `http://10.0.4.2:8080`. */
   readonly server: string;
   readonly tftp: string;
   readonly subnet?: string;
   readonly kind: 'http' | 'matchbox';
-  /** Where the arguments on the command line come from, for the README. */
+  /** True if the kernel arguments came from the Image Factory. Used in the README. */
   readonly isFromFactory: boolean;
 }
 
-/** Where each kind of server begins: matchbox' own script asks it for the machine's profile. */
+/** The URL of the first iPXE script. matchbox has its own, which requests the machine's profile. */
 export function firstScript({ kind, server }: Pick<NetbootRequest, 'kind' | 'server'>): string {
   return kind === 'matchbox' ? `${server}/boot.ipxe` : `${server}/ipxe/boot.ipxe`;
 }
 
 export interface DhcpRequest {
   readonly targets: readonly BootTarget[];
-  /** The script that iPXE is led to. */
+  /** The URL of the first iPXE script. */
   readonly script: string;
   /** Root of the HTTP server, for firmware that fetches by HTTP. */
   readonly server: string;
   /** IPv4 address of the TFTP server. */
   readonly tftp: string;
-  /** The nodes' network as CIDR, where the spec knows it. */
+  /** The nodes' network as CIDR, if the spec has it. */
   readonly subnet?: string;
 }
 
@@ -41,7 +41,7 @@ export function httpFirmwareFor({ targets }: DhcpRequest): readonly (typeof HTTP
   );
 }
 
-/** DHCP tells machines apart by MAC: those without one are said to be missing, in the file itself. */
+/** Comment lines about nodes that are omitted because they have no MAC, which DHCP needs to identify them. */
 export function withoutMac({ targets }: Pick<DhcpRequest, 'targets'>): readonly string[] {
   return targets.flatMap(({ node, macs, uuid }) =>
     macs.length > 0

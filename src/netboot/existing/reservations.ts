@@ -18,7 +18,7 @@ export interface FixedLeases {
   readonly left: readonly string[];
 }
 
-/** Also for nodes with a static address: no other machine must get it. */
+/** Includes nodes with a static address, so that no other machine is leased that address. */
 export function fixedLeases({ nodes }: Cluster): FixedLeases {
   const leases: FixedLease[] = [];
   const left: string[] = [];

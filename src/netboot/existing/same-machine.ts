@@ -1,15 +1,15 @@
-/** Groups of a matchbox folder that choose a machine which an exported group chooses too: matchbox takes one of the two. */
+/** Finds existing matchbox groups that select the same machine as an exported group. matchbox would use only one of the two. */
 import { isRecord } from '../../spec/patch-facts.ts';
 
 export interface SharedMachine {
-  /** The file of the group that was there. */
+  /** The file of the existing group. */
   readonly old: string;
   readonly exported: string;
   /** `mac 00:23:24:00:00:01` */
   readonly by: string;
 }
 
-/** Both by path, to content. What is no JSON is skipped, as matchbox does. */
+/** Both maps hold file contents by path. Invalid JSON is skipped, as in matchbox. */
 export function sameMachines(
   exported: ReadonlyMap<string, string>,
   others: ReadonlyMap<string, string>,
@@ -33,7 +33,7 @@ function selectorsIn(text: string): readonly string[] {
   if (!isRecord(group) || !isRecord(group['selector'])) return [];
   const { mac, uuid, serial } = group['selector'];
   return [
-    // Talos' and matchbox' forms of a MAC differ in their signs only.
+    // Talos and matchbox write MACs with different separators.
     ...(typeof mac === 'string' ? [`mac ${mac.toLowerCase().replaceAll('-', ':')}`] : []),
     ...(typeof uuid === 'string' ? [`uuid ${uuid.toLowerCase()}`] : []),
     ...(typeof serial === 'string' ? [`serial ${serial}`] : []),

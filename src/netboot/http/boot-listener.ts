@@ -1,4 +1,4 @@
-/** The boot server over HTTP: scripts by the identity that a machine sends, iPXE's binaries for firmware that fetches them here, and images. */
+/** The boot server's HTTP listener. It serves per-machine scripts, iPXE binaries for HTTP boot, and images. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, wallClock, type Clock } from '../../base/system.ts';
@@ -13,11 +13,11 @@ import { sendFile, type ServedFile } from './served-file.ts';
 export interface BootListenerOptions {
   readonly desk: BootDesk;
   readonly clock: Clock;
-  /** By a path under the root, without `..`. */
+  /** Looks up a file by its path under the root. The path contains no `..`. */
   findFile(path: string): ServedFile | undefined;
-  /** What the server cannot do at present, a line each. */
+  /** The server's current problems, one per line. */
   problems?(): readonly string[];
-  /** Another server may have served a wiping boot a moment ago. */
+  /** Used to recheck before serving a wipe, which another server may just have served. */
   readonly wipes?: { catchUp(): Promise<boolean>; holdScript(why: string): string };
   tell(event: BootListenerEvent): void;
 }
@@ -38,7 +38,7 @@ export interface DescribedMachine extends BootingMachine {
 const KEEP_ALIVE_MS = 65_000;
 const LONGEST_VALUE = 64;
 const MOST_CARDS = 16;
-/** The last two are what sticks and DHCP servers name that were made for a matchbox or for `ichor export netboot`. */
+/** Paths of the first script. The last two support USB sticks and DHCP servers set up for matchbox or `ichor export netboot`. */
 const LEAD_SCRIPTS: ReadonlySet<string> = new Set(['/boot.ipxe', '/boot.ipxe.0', '/ipxe/boot.ipxe']);
 const BROKEN_BY_CLIENT: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
 
@@ -54,7 +54,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   const answering = { ...options, held };
   const server = createServer((request, response) => {
     answer(answering, request, response).catch((reason: unknown) => {
-      // Such as a kernel command line that has become too long: one machine's problem must not end the server of all others.
+      // One machine's error, such as an overlong kernel command line, must not stop the server.
       options.tell({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
       sendText(request, response, 'The server could not answer this; its terminal says why.\n', 500);
     });
@@ -86,7 +86,7 @@ async function answer(options: Answering, request: IncomingMessage, response: Se
   if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, desk.leadScript(isAutoexec));
   if (path === '/ipxe') return sendText(request, response, await scriptFor(options, query, address));
   if (path === '/') return sendText(request, response, 'ichor serve netboot\n');
-  // For `ichor doctor netboot` on this computer alone: the lines name its files.
+  // Used by `ichor doctor netboot`. Only local clients may ask, because the response contains file paths.
   if (path === '/problems' && request.socket.remoteAddress === request.socket.localAddress)
     return sendText(request, response, (options.problems?.() ?? []).map((line) => `${visibleText(line)}\n`).join(''));
   const name = decoded(path);
@@ -114,12 +114,12 @@ async function answer(options: Answering, request: IncomingMessage, response: Se
   );
 }
 
-/** An IPv4 client of a socket that takes both is written as an IPv6 address. */
+/** Strips the IPv6 prefix that a dual-stack socket adds to IPv4 clients. */
 function addressOf({ socket }: IncomingMessage): string {
   return (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
 }
 
-/** Without the query. */
+/** The request path without the query, truncated for logging. */
 function shortPath({ url = '' }: IncomingMessage): string {
   return (url.split('?', 1)[0] ?? '').slice(0, 200);
 }
@@ -144,19 +144,19 @@ function decoded(path: string): string | undefined {
 async function scriptFor({ desk, tell, wipes }: BootListenerOptions, query: string, address: string): Promise<string> {
   const fields = new URLSearchParams(query);
   const machine = describedMachine(fields);
-  // Of a label that is there twice the first counts, as in matchbox.
+  // If a label is repeated, the first value wins, as in matchbox.
   const ask = (): BootScript => desk.scriptFor(machine, new Map([...fields].toReversed()));
   let script = ask();
   if (script.gives === 'wipe' && wipes !== undefined) {
     const why = 'the store does not answer, and another server may have wiped its disk already';
     script = (await wipes.catchUp()) ? ask() : { ...script, gives: 'hold', why, text: wipes.holdScript(why) };
   }
-  // `ichor doctor netboot` asks in the name of machines that are not there.
+  // Do not report the test requests of `ichor doctor netboot`.
   if (!fields.has('check')) tell({ kind: 'script', address, machine, script });
   return script.text;
 }
 
-/** The text that a machine sends about itself is shown to a person: short, in plain characters, and without the marks of a suggested command. */
+/** Sanitizes a machine's self-description for display: truncated, printable ASCII, and no backticks that could fake a suggested command. */
 function describedMachine(fields: URLSearchParams): DescribedMachine {
   const told = (name: string): string | undefined => {
     const value = (fields.get(name) ?? '')

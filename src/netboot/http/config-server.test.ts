@@ -195,7 +195,7 @@ describe('the config server', () => {
 
     expect(events.flatMap((event) => (event.kind === 'waiting' ? event.why : []))).toEqual([
       'w-1 is not armed',
-      'it speaks through the card 02:00:00:00:00:66, and w-1 has 00:23:24:00:00:11',
+      'its request comes from the MAC 02:00:00:00:00:66, but w-1 has 00:23:24:00:00:11',
       'w-1 is not armed',
     ]);
   });

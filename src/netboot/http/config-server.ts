@@ -1,6 +1,6 @@
 /**
- * Gives machines their configs: RFC 8628 as Talos speaks it, then one download with the token from it (decision 10). Requests and answers
- * are plain data; `listener.ts` puts them on the network.
+ * Serves machine configs: Talos' RFC 8628 device flow, then one download with the resulting token (decision 10). Requests and responses are
+ * plain data; `listener.ts` handles the network.
  */
 import { messageOf } from '../../base/errors.ts';
 import type { Clock, Random } from '../../base/system.ts';
@@ -14,7 +14,7 @@ import { isArmed, isGivenTo, standingsAfter, type Standing, type Standings } fro
 /** The cluster file, as it is at the moment of the request. */
 export interface ConfigSource {
   find(machine: AskingMachine): Promise<FoundNode>;
-  /** The whole machine config, ready to be sent; rejects with the reason where it has errors. */
+  /** Renders the complete machine config. Rejects if the config has errors. */
   render(node: string): Promise<string>;
 }
 
@@ -23,7 +23,7 @@ export type FoundNode = KnownNode | { readonly kind: 'none'; readonly why: strin
 interface KnownNode {
   readonly kind: 'node';
   readonly node: string;
-  /** As far as the file names them. */
+  /** The MACs listed in the cluster file. */
   readonly macs: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export interface ConfigServerParts {
   readonly maintenance: string;
   /** State of an earlier server: windows that are still open, and nodes that got their config. */
   readonly standings?: Standings;
-  /** The same as all servers of the cluster have it now; absent: there is no other one. */
+  /** Reads the current state shared by all servers of the cluster. Absent if this is the only server. */
   latest?(): Promise<Standings>;
   /** Servers on other computers use the same records: no config is sent while `latest` fails. */
   readonly isShared?: boolean;
@@ -50,20 +50,20 @@ export interface ConfigServerParts {
 
 export interface ConfigServer {
   answer(asked: Asked): Promise<Answer>;
-  /** The machine that shows this code gets its config, or is sent to maintenance; false when no machine shows it. */
+  /** Gives the machine that shows this code its config, or sends it to maintenance. Returns false if the code is unknown. */
   approve(userCode: string, verdict: 'config' | 'maintenance'): boolean;
   /** The next machine that asks as this node within the time gets its config, once. */
   arm(node: string, ms: number): Promise<void>;
-  /** The node was seen to run from its disk. */
+  /** Records that the node was observed running from its disk. */
   installed(node: string): Promise<void>;
-  /** Takes over what other servers have promised and given. */
+  /** Reloads which nodes other servers have armed or served. */
   refresh(): Promise<void>;
   isArmed(node: string): boolean;
 }
 
 /** The default interval of RFC 8628. Faster requests are not refused: Go's client asks twice each time (x/oauth2 internal/token.go). */
 const INTERVAL_S = 5;
-/** Before a config is sent it is looked in any case. */
+/** Minimum interval between refreshes while machines poll. The state is always refreshed before a config is sent. */
 const REFRESH_MS = 1_000;
 
 export function createConfigServer(parts: ConfigServerParts): ConfigServer {
@@ -124,7 +124,7 @@ class ConfigServerCore {
   /** False when other servers may have given a config that this one does not know of. */
   async refresh(): Promise<boolean> {
     this.#refreshedAt = this.#now();
-    // What cannot be read now stays as it was last known.
+    // If the read fails, keep the last known state.
     const latest = await this.#parts.latest?.().catch(() => undefined);
     if (latest !== undefined) this.#standings = latest;
     return latest !== undefined || this.#parts.isShared !== true;
@@ -172,7 +172,7 @@ class ConfigServerCore {
       const found = await source.find(machine);
       if (found.kind === 'none') return { why: found.why };
       const { node } = found;
-      // Many machines ask every few seconds.
+      // Throttle refreshes, since many machines poll every few seconds.
       if (this.#now() - this.#refreshedAt >= REFRESH_MS) await this.refresh();
       const doubt = verdict === 'config' ? undefined : this.#doubt(machine, found);
       if (doubt !== undefined) return { node, why: doubt };
@@ -183,7 +183,7 @@ class ConfigServerCore {
     }
   }
 
-  /** Why a known machine does not get its config without a person. */
+  /** The reason why a known machine needs manual approval, if any. */
   #doubt(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
     const { neighbour, neighbourError } = machine;
     const standing = this.#standings.get(node);
@@ -194,7 +194,7 @@ class ConfigServerCore {
     if (neighbourError !== undefined && macs.length > 0)
       return `Ichor cannot check that it asks through a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
     if (neighbour !== undefined && macs.length > 0 && !macs.includes(neighbour))
-      return `it speaks through the card ${neighbour}, and ${node} has ${macs.join(', ')}`;
+      return `its request comes from the MAC ${neighbour}, but ${node} has ${macs.join(', ')}`;
     return undefined;
   }
 
@@ -217,7 +217,7 @@ class ConfigServerCore {
     const grant = this.#grants.take(bearer, this.#now());
     if (!(await this.refresh()) && grant !== undefined) return this.#postpone(bearer, grant);
     if (grant === undefined || this.#isSpent(grant))
-      return this.#turnAway(address, 'its token is used, too old, or of an earlier server');
+      return this.#turnAway(address, 'its token is already used, has expired, or was issued by an earlier server');
     return this.#send(bearer, grant);
   }
 
@@ -230,7 +230,7 @@ class ConfigServerCore {
     return { status: 204 };
   }
 
-  /** Talos tries the same token again. */
+  /** Answers 503 and keeps the grant, so that Talos retries with the same token. */
   async #postpone(token: string, grant: Grant): Promise<Answer> {
     this.#grants.putBack(token, grant, this.#now());
     const why = 'the store does not answer, and another server may have given this config already';
@@ -238,7 +238,7 @@ class ConfigServerCore {
     return textAnswer(503, 'Ask again.\n');
   }
 
-  /** Of two who said that they are the same node, the first one has got the config. */
+  /** Whether the grant is void. If two machines claim the same node, only the first gets the config. */
   #isSpent({ by, node = '', machine }: Grant): boolean {
     const standing = this.#standings.get(node);
     if (by === 'code' || standing === undefined) return false;
@@ -251,7 +251,7 @@ class ConfigServerCore {
     if (node === undefined) return answer;
     const isFirst = this.#standings.get(node)?.servedAt === undefined;
     await this.#tell({ kind: 'sending', machine, node, by });
-    // Another server may have begun to send it to another machine at the same moment: the one that was kept first counts.
+    // Another server may be sending this config to another machine right now. The first stored record wins.
     if (!(await this.refresh())) {
       if (isFirst) await this.#tell({ kind: 'not-delivered', machine, node });
       return this.#postpone(token, grant);

@@ -4,9 +4,9 @@ import type { AskingMachine } from './machine.ts';
 export type ConfigServerEvent = { readonly v: 1; readonly time: number } & ConfigServerFact;
 
 export type ConfigServerFact =
-  /** The next one who asks as `node` until then gets its config, once. */
+  /** The first machine that asks as `node` before `until` gets the config, once. */
   | { readonly kind: 'armed'; readonly node: string; readonly until: number }
-  /** Asks, and gets nothing before `why` has changed or the code on its console was typed in. */
+  /** The machine waits until `why` is resolved or the user enters the code from its console. */
   | { readonly kind: 'waiting'; readonly machine: AskingMachine; readonly node?: string; readonly why: string }
   | {
       readonly kind: 'approved';
@@ -14,9 +14,9 @@ export type ConfigServerFact =
       readonly by: 'window' | 'code';
       readonly node: string;
     }
-  /** Gets a document without any secret, with which Talos goes to maintenance. */
+  /** The machine gets a document without secrets, which puts Talos in maintenance mode. */
   | { readonly kind: 'to-maintenance'; readonly machine: AskingMachine }
-  /** Before the first byte goes out: from here on it may have its config. */
+  /** Emitted before the first byte is sent. From now on the machine may hold the config. */
   | {
       readonly kind: 'sending';
       readonly machine: AskingMachine;
@@ -25,7 +25,7 @@ export type ConfigServerFact =
     }
   | { readonly kind: 'served'; readonly machine: AskingMachine; readonly node: string }
   | { readonly kind: 'not-delivered'; readonly machine: AskingMachine; readonly node: string }
-  /** Its machine runs from its disk: the config is not given out any more. */
+  /** The node runs from its disk, so its config is no longer served. */
   | { readonly kind: 'installed'; readonly node: string }
-  /** Asked for a config without the right to one. */
+  /** An unauthorized request for a config. */
   | { readonly kind: 'turned-away'; readonly address: string; readonly why: string };

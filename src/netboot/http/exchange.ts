@@ -1,9 +1,9 @@
-/** A request and its answer as plain data: `listener.ts` takes them from the network and puts them there. */
+/** HTTP requests and responses as plain data. `listener.ts` handles the network. */
 
 export interface Asked {
   readonly method: string;
   readonly path: string;
-  /** This server as the machine calls it: `https://10.0.4.2:8443`. */
+  /** The origin that the machine used to reach this server: `https://10.0.4.2:8443`. */
   readonly origin: string;
   readonly form: URLSearchParams;
   readonly bearer?: string;

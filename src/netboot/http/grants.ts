@@ -6,7 +6,7 @@ import { secretText } from './requests.ts';
 export interface Grant {
   readonly machine: AskingMachine;
   readonly config: string;
-  /** Absent: the document for maintenance. */
+  /** Absent if the grant is for the maintenance document. */
   readonly node?: string;
   /** Whether the node was armed, or a person typed in the machine's code. */
   readonly by: 'window' | 'code';

@@ -1,6 +1,6 @@
 /**
- * Keeps images in memory while machines fetch them. A rack that is switched on wants the same two files: they are
- * read once for all. They go a minute after the last machine has them.
+ * Caches images in memory while machines fetch them, so that a whole rack booting at once reads each file only once. A file is evicted a
+ * minute after its last download.
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import type { Clock } from '../../base/system.ts';
@@ -9,11 +9,11 @@ import type { ServedFile } from './served-file.ts';
 export interface HeldFile {
   /** From byte `from` to byte `to`, included. */
   read(from: number, to: number): AsyncGenerator<Buffer>;
-  /** Once for each `take`. */
+  /** Call once for each `take`. */
   release(): void;
 }
 
-/** Large enough that the work around each piece does not count. */
+/** Large enough to make the per-chunk overhead negligible. */
 const PIECE_BYTES = 32 * 2 ** 20;
 /** Room for the images of three versions. */
 const MOST_BYTES = 512 * 2 ** 20;
@@ -27,7 +27,7 @@ export class HeldFiles {
     this.#clock = clock;
   }
 
-  /** Undefined when there is no room. */
+  /** Returns undefined if the cache is full. */
   take(file: ServedFile): HeldFile | undefined {
     const key = `${file.tag} ${file.sizeBytes} ${file.path}`;
     const known = this.#files.get(key);
@@ -64,7 +64,7 @@ class OneFile {
   readonly sizeBytes: number;
   readonly #path: string;
   readonly #pieces: (Buffer | Promise<Buffer>)[] = [];
-  /** One for all pieces: another file may take its name meanwhile. */
+  /** All chunks are read through one handle, because the file may be replaced meanwhile. */
   #handle: Promise<FileHandle> | undefined;
 
   constructor({ path, sizeBytes }: ServedFile) {
@@ -98,7 +98,7 @@ class OneFile {
     return loaded;
   }
 
-  /** After a failure the next machine tries again: the file may be back, or fewer files open. */
+  /** A failed open is not cached: by the next request the file may be back, or file descriptors may be free. */
   #open(): Promise<FileHandle> {
     this.#handle ??= open(this.#path).catch((reason: unknown) => {
       this.#handle = undefined;

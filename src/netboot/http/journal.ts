@@ -1,13 +1,13 @@
-/** The stored decisions of the config server: evidence for people, and the start state of the next server. */
+/** Stores the config server's decisions, as an audit trail and as the next server's initial state. */
 import * as z from 'zod';
 import type { Journal } from '../../store/journal.ts';
 import type { ConfigServerEvent } from './event.ts';
 import { standingsAfter, type Standings } from './standing.ts';
 
-/** One file for all servers of a cluster: one after the other, and beside each other. */
+/** All servers of a cluster share one file, whether they run in sequence or concurrently. */
 const RUN_ID = 'config-server';
 
-/** Those that change who may have what, and those that say who has it. Who merely asks could fill the disk. */
+/** Only events that grant or deliver a config are stored. Storing mere requests would let anybody fill the disk. */
 const KEPT = [
   'armed',
   'approved',
@@ -36,19 +36,19 @@ const record = z.object({
 });
 
 export interface ServerJournal {
-  /** As it was opened. */
+  /** The state when the journal was opened. */
   readonly standings: Standings;
-  /** What all servers of the cluster have kept until now. */
+  /** Reads the current state from the records of all the cluster's servers. */
   latest(): Promise<Standings>;
   keep(event: ConfigServerEvent): Promise<void>;
 }
 
-/** `id` tells a cluster from one that had its name before. */
+/** `id` distinguishes the cluster from an earlier one with the same name. */
 export async function openServerJournal(
   journal: Journal,
   cluster: { readonly name: string; readonly id: string },
 ): Promise<ServerJournal> {
-  /** On their way into the file: `latest` may have read it before. */
+  /** Events that are still being written, which a concurrent `latest` could miss. */
   const own = new Set<ConfigServerEvent>();
   let seq = 0;
   async function latest(): Promise<Standings> {
@@ -73,7 +73,7 @@ export async function openServerJournal(
       try {
         await journal.append(cluster.name, kept);
       } finally {
-        // What could not be written is in the journal all the same, at its place among the others.
+        // Even after a failed write, the journal retains the event in order.
         own.delete(event);
       }
     },

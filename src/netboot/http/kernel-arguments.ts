@@ -1,10 +1,10 @@
 /**
- * Kernel arguments with which Talos asks the config server: where, how, and whose certificate to trust. None of them is secret, so that
- * they may be in a script that anybody can fetch.
+ * Kernel arguments that tell Talos where the config server is, how to authenticate and which CA to trust. None is secret, so they can go into
+ * a public script.
  */
 import { TOLD_VARIABLES } from './machine.ts';
 
-/** `authority`: PEM of the certificate that signs the server's; absent where it speaks plain HTTP. */
+/** `authority` is the PEM of the server's CA. Omit it for plain HTTP. */
 export function configArguments(url: string, authority?: string): readonly string[] {
   return [
     `talos.config=${url}/config`,
@@ -15,13 +15,13 @@ export function configArguments(url: string, authority?: string): readonly strin
   ];
 }
 
-/** No v1alpha1 config: alone it sends Talos to maintenance. */
+/** A TrustedRootsConfig document. On its own, without a v1alpha1 config, it puts Talos in maintenance mode. */
 export function trustedRoot(authority: string): string {
   const lines = authority.trim().split('\n');
   return `apiVersion: v1alpha1\nkind: TrustedRootsConfig\nname: ichor\ncertificates: |\n${lines.map((line) => ` ${line}\n`).join('')}`;
 }
 
-/** Whether the argument says only whom to trust, as `configArguments` writes it: a certificate, and no config with keys. */
+/** Whether the argument holds only a trusted CA certificate, as `configArguments` writes it, and no keys. */
 export function isTrustedRoot(argument: string): boolean {
   const [, encoded = ''] = /^talos\.config\.early=(.+)$/.exec(argument) ?? [];
   const text = Buffer.from(encoded, 'base64').subarray(HEAD_BYTES).toString('utf8');
@@ -35,14 +35,12 @@ export function inlineConfig(text: string): string {
   return Buffer.from(zstandardFrame(Buffer.from(text))).toString('base64');
 }
 
-/** Of a frame with one block, before its content. */
+/** The header size of a single-block Zstandard frame. */
 const HEAD_BYTES = 12;
 /** The longest block of RFC 8878 §3.1.1.2.4. */
 const LONGEST_BLOCK = 128 * 1024;
 
-/**
- * One frame of raw blocks (RFC 8878 §3.1.1), without compression: Node has that since 22.15 only, and a certificate hardly becomes smaller.
- */
+/** Writes one frame of uncompressed blocks (RFC 8878 §3.1.1). Node only has zstd since 22.15, and a certificate barely compresses. */
 function zstandardFrame(content: Uint8Array): Uint8Array {
   // Single segment, content size in four bytes: no window and no checksum.
   const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0xa0, 0, 0, 0, 0]);

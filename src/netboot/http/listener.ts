@@ -1,4 +1,4 @@
-/** Puts the config server on the network: HTTP or HTTPS in, plain data to the server, its answer out. */
+/** The config server's HTTP or HTTPS listener. It converts requests and responses to and from plain data. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { messageOf } from '../../base/errors.ts';
@@ -41,7 +41,7 @@ async function pass(
     response.writeHead(413, { connection: 'close' }).end();
     return;
   }
-  // An IPv4 client of a socket that takes both.
+  // Strip the IPv6 prefix that a dual-stack socket adds to IPv4 clients.
   const address = (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const path = (request.url ?? '').split('?')[0] ?? '';
   const bearer = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
@@ -81,8 +81,8 @@ async function readForm(request: IncomingMessage): Promise<URLSearchParams | und
 }
 
 /**
- * Whether it arrived nobody knows for sure: what can be seen is that the connection was there, and that all of the answer was handed to it.
- * (A response whose socket is gone finishes as well.)
+ * Delivery cannot be confirmed, so a response counts as sent if all of it was written to an open socket. The socket is checked because a
+ * response also finishes on a closed one.
  */
 async function send({ status, type, body = '', settled }: Answer, response: ServerResponse): Promise<void> {
   const isSent =

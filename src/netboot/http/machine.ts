@@ -3,12 +3,12 @@ import type { Asked } from './exchange.ts';
 
 export interface AskingMachine {
   readonly uuid?: string;
-  /** Talos names the first of its links, which need not be the one that it speaks through. */
+  /** The MAC of Talos' first link, which may not be the link that sent the request. */
   readonly mac?: string;
   readonly serial?: string;
   /** Where the request came from. */
   readonly address: string;
-  /** The hardware address behind `address`, where that is on a network of ours. */
+  /** The hardware address behind `address`, if that is on a directly attached network. */
   readonly neighbour?: string;
   /** Why this computer's ARP table could not be read. */
   readonly neighbourError?: string;
@@ -17,7 +17,7 @@ export interface AskingMachine {
 /** The kernel arguments ask Talos for exactly these (`talos.config.oauth.extra_variable`). */
 export const TOLD_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 
-/** Longer than any of them is; what is said here ends up in front of a person. */
+/** Values are shown to the user, so they are truncated. Real ones are shorter than this. */
 const LONGEST_VALUE = 64;
 
 export function machineFrom({ form, address, neighbour, neighbourError }: Asked): AskingMachine {
@@ -38,12 +38,12 @@ export function machineFrom({ form, address, neighbour, neighbourError }: Asked)
   };
 }
 
-/** As far as it is known; absent and undefined are the same. */
+/** A partial identity. Absent and undefined fields are equivalent. */
 export type ComparedMachine = { readonly [Key in keyof AskingMachine]?: AskingMachine[Key] | undefined };
 
 /**
- * Two requests of one machine: it has started anew, and what it was told before is forgotten there. A DHCP server may have given it another address by then: it
- * is known by its network card. Behind a router no card is seen, and the address counts in its place.
+ * Whether two requests come from the same machine, for example before and after a reboot. DHCP may have changed its IP address, so the MACs
+ * seen by ARP are compared. Behind a router there is no MAC, and the IP address is used.
  */
 export function isSameMachine(one: ComparedMachine, other: ComparedMachine): boolean {
   const isCardSeen = one.neighbour !== undefined && other.neighbour !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Open requests of machines by RFC 8628, the flow that Talos speaks: a long code that only the machine knows, and a short one that its
- * console shows. They are lost when the process ends: Talos starts again by itself.
+ * Pending RFC 8628 device flow requests. Each has a long code that only the machine knows and a short one shown on its console. They are not
+ * persisted, since Talos restarts the flow by itself.
  */
 import type { Random } from '../../base/system.ts';
 import { isSameMachine, type AskingMachine } from './machine.ts';
@@ -12,13 +12,13 @@ export interface DeviceRequest {
   readonly expiresAt: number;
   /** The decision of the person who typed the code. */
   verdict?: 'config' | 'maintenance';
-  /** The last reported reason why it waits. */
+  /** The last reported reason why the machine is waiting. */
   told?: string;
 }
 
 /** Half an hour, as in the RFC's example; then Talos shows another code. */
 export const REQUEST_LIFETIME_MS = 30 * 60_000;
-/** More machines than that do not boot at once; further requests are noise, or an attack. */
+/** More than will ever boot at once. Further requests are noise or an attack. */
 const MOST_REQUESTS = 1_024;
 
 /** Without vowels, so that the codes form no words (RFC 8628 §6.1). */
@@ -32,7 +32,7 @@ export class DeviceRequests {
     this.#random = random;
   }
 
-  /** Undefined when too many are open. An earlier request of the same machine ends. */
+  /** Opens a request, replacing any earlier one from the same machine. Undefined if too many are open. */
   begin(machine: AskingMachine, now: number): DeviceRequest | undefined {
     for (const request of this.#open.values())
       if (request.expiresAt <= now || isSameMachine(request.machine, machine)) this.#open.delete(request.deviceCode);
@@ -52,7 +52,7 @@ export class DeviceRequests {
     return request !== undefined && request.expiresAt > now ? request : undefined;
   }
 
-  /** As a person types it: in any case, with or without the hyphen. */
+  /** Matches the code case-insensitively, with or without the hyphen. */
   findByUserCode(text: string, now: number): DeviceRequest | undefined {
     const wanted = plainCode(text);
     return [...this.#open.values()].find(
@@ -60,7 +60,7 @@ export class DeviceRequests {
     );
   }
 
-  /** Its codes are not valid any more. */
+  /** Invalidates the request's codes. */
   end({ deviceCode }: DeviceRequest): void {
     this.#open.delete(deviceCode);
   }
@@ -74,7 +74,7 @@ export class DeviceRequests {
   }
 }
 
-/** 256 bits that fit into a header and a form. */
+/** 256 random bits, encoded to be safe in a header or form. */
 export function secretText(random: Random): string {
   return Buffer.from(random.bytes(32)).toString('base64url');
 }
@@ -87,7 +87,7 @@ function plainCode(text: string): string {
   return text.toUpperCase().replaceAll(/[\s-]/g, '');
 }
 
-/** Each letter as likely as any other: bytes beyond the last whole round are drawn again. */
+/** Picks a uniformly random letter. Bytes of 240 and above are redrawn to avoid modulo bias. */
 function letter(random: Random): string {
   for (;;) {
     const [byte = 255] = random.bytes(1);

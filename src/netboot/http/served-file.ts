@@ -1,11 +1,11 @@
-/** Sends a file over HTTP as firmware and iPXE fetch it: HEAD first, then all of it or from where it stopped. */
+/** Sends a file over HTTP, with support for the HEAD and range requests that firmware and iPXE use. */
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { HeldFiles } from './held-files.ts';
 
 export interface ServedFile {
-  /** On this machine. */
+  /** The local file system path. */
   readonly path: string;
   readonly sizeBytes: number;
   /** SHA-256 of the content, or something else that changes with it. */
@@ -14,14 +14,14 @@ export interface ServedFile {
 
 interface Range {
   readonly from: number;
-  /** Included. */
+  /** Inclusive. */
   readonly to: number;
 }
 
 /** With Node's 64 KiB a file goes out at a quarter of the speed. */
 const CHUNK_BYTES = 2 ** 20;
 
-/** Gives the bytes that went out; 0 when the end of the file was not among them. */
+/** Returns the number of bytes sent, or 0 if the response did not include the end of the file. */
 export async function sendFile(
   { method, headers, url = '' }: Pick<IncomingMessage, 'method' | 'headers' | 'url'>,
   response: ServerResponse,
@@ -60,7 +60,7 @@ export async function sendFile(
   }
 }
 
-/** One range; of several, or of what cannot be read, the whole file is the answer (RFC 9110 §14.2). */
+/** Parses a single range. Multiple or malformed ranges yield undefined, so the whole file is sent (RFC 9110 §14.2). */
 export function parseRange(header: string | undefined, sizeBytes: number): Range | 'outside' | undefined {
   const match = /^bytes=(\d*)-(\d*)$/.exec(header ?? '');
   const [, first = '', last = ''] = match ?? [];
@@ -75,7 +75,7 @@ export function parseRange(header: string | undefined, sizeBytes: number): Range
   return from >= sizeBytes ? 'outside' : { from, to };
 }
 
-/** Firmware takes a boot file by this type, or else by the ending of its URL (EDK2 HttpBootSupport.c). */
+/** Firmware recognises a boot file by this content type, or else by the URL's extension (EDK2 HttpBootSupport.c). */
 function typeOf(path: string): string {
   return path.endsWith('.efi') ? 'application/efi' : 'application/octet-stream';
 }

@@ -1,24 +1,24 @@
 /**
- * Who may have its config without a word: a fold over the events, so that a server that was killed and started again knows what the
- * first one had promised and given.
+ * Tracks which nodes may get their config without approval. The state is derived from events, so a restarted server knows which nodes were
+ * armed and served.
  */
 import type { ConfigServerFact } from './event.ts';
 import { isSameMachine, type ComparedMachine } from './machine.ts';
 
 export interface Standing {
-  /** The window in which it is given without asking; absent: none was ever opened. */
+  /** The end of the window in which the config is served without approval. Absent if the node was never armed. */
   readonly until?: number;
-  /** When it was last given, or may have been: a server that died while sending does not know. */
+  /** When sending the config last began. If the server died meanwhile, the config may not have arrived. */
   readonly servedAt?: number;
-  /** The machine that got it. */
+  /** The machine that got the config. */
   readonly servedTo?: ComparedMachine;
-  /** Its machine was seen to run from its disk: the config is not given out any more. */
+  /** True once the node was observed running from its disk. Its config is then no longer served. */
   readonly isInstalled?: true;
 }
 
 export type Standings = ReadonlyMap<string, Standing>;
 
-/** Of an event only what counts here, so that a line of the journal will do. */
+/** The subset of event fields used here, so that a journal record also fits. */
 export interface StandingEvent {
   readonly kind: ConfigServerFact['kind'];
   readonly time: number;
@@ -28,12 +28,12 @@ export interface StandingEvent {
   readonly by?: 'window' | 'code' | undefined;
 }
 
-/** Events of several servers come in the order in which they were kept: each of them comes to the same result. */
+/** Applies one event. All servers apply the events in stored order, and so reach the same state. */
 export function standingsAfter(before: Standings, event: StandingEvent): Standings {
   const { kind, time, node, until, machine, by } = event;
   if (node === undefined) return before;
   const { servedTo } = before.get(node) ?? {};
-  // Of two machines that say that they are the same node the first one gets the config, whichever server each has asked.
+  // If two machines claim the same node, the first gets the config, whichever servers they asked.
   const isOther = servedTo !== undefined && machine !== undefined && !isSameMachine(servedTo, machine);
   switch (kind) {
     case 'armed':

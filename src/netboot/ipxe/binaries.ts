@@ -1,10 +1,10 @@
-/** iPXE's own binaries, which are not part of Ichor: where distributions put them. */
+/** Finds iPXE's binaries, which Ichor does not ship, in the folders where distributions install them. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { FIRMWARE } from '../firmware.ts';
 
 export interface IpxeBinary {
-  /** As it is served. */
+  /** The name under which the binary is served. */
   readonly name: string;
   readonly path: string;
   readonly sizeBytes: number;
@@ -17,7 +17,7 @@ export const SYSTEM_FOLDERS: readonly string[] = ['/usr/lib/ipxe'];
 /** Debian 13 has iPXE for ARM64 with its own drivers, and no `snponly.efi`. */
 const OTHER_NAMES: Readonly<Record<string, string>> = { 'arm64/snponly.efi': 'ipxe-arm64.efi' };
 
-/** Those that are there, the first folder first. */
+/** Returns the binaries that exist. Earlier folders take precedence. */
 export function findIpxeBinaries(folders: readonly string[]): readonly IpxeBinary[] {
   return FIRMWARE.flatMap(({ file: name }) => {
     const places = folders.flatMap((folder) => [name, OTHER_NAMES[name] ?? name].map((file) => join(folder, file)));

@@ -17,12 +17,12 @@ const GET_ADDRESS = 'ifconf -c dhcp || goto failed';
 /** iPXE lists only the cards that it has a driver for: `snponly.efi` and `undionly.kpxe` know the one that booted. */
 const CARDS = Array.from({ length: 8 }, (_, index) => `net${index}`);
 
-/** Ten seconds apart: longer than a restart of the server's computer takes. */
+/** Retries are ten seconds apart, so this many outlast a reboot of the server's computer. */
 const MOST_TRIES = 18;
 
 export interface ScriptNotes {
   readonly madeBy?: string;
-  /** Its disk has a config. */
+  /** True if the node's disk holds a config. */
   readonly isInstalled?: boolean;
 }
 
@@ -52,8 +52,8 @@ export function machineScript(
 }
 
 /**
- * The end of a script, with the labels `failed` and `disk`. After a failure the machine begins again at the first script: a server that was restarted
- * decides anew, and learns who is fetching. While that server is away, DHCP may name a second one. The count is a setting, and outlives the script.
+ * The end of a script, with the labels `failed` and `disk`. A retry starts at the first script, so that a restarted server can identify the
+ * machine and decide again. If that server is down, DHCP may name a second one. The retry count is an iPXE setting, so it survives chaining.
  */
 function tryAgain(what: string, firstScript: string): readonly string[] {
   return [
@@ -77,7 +77,10 @@ function whereConfigIs(image: BootTarget['image'], isInstalled: boolean): string
     : 'in maintenance: the config comes over the Talos API, never from here.';
 }
 
-/** `http://…/ipxe/00-23-24-00-00-01.ipxe` by the card that booted, else by the SMBIOS UUID, else by another card. */
+/**
+ * The script that chains to a machine's own (`http://…/ipxe/00-23-24-00-00-01.ipxe`). It tries the boot NIC's MAC, then the SMBIOS UUID, then
+ * the other MACs.
+ */
 export function leadScript(server: string): string {
   return lines([
     '#!ipxe',
@@ -92,8 +95,8 @@ export function leadScript(server: string): string {
 }
 
 /**
- * For a server that chooses by itself: the machine sends its identity. Each value is encoded for a URL. `isOffline`: iPXE has fetched it by itself, and has
- * no address yet.
+ * The script that sends the machine's URL-encoded identity, so that the server can choose what it boots. Set `isOffline` if iPXE autoloads the
+ * script before it has an address.
  */
 export function leadTo(server: string, isOffline = false): string {
   const about = [
@@ -103,7 +106,7 @@ export function leadTo(server: string, isOffline = false): string {
     'serial=${serial:uristring}',
     'maker=${manufacturer:uristring}',
     'product=${product:uristring}',
-    // A folder of matchbox may choose by these.
+    // matchbox groups may select on these labels.
     'domain=${domain:uristring}',
     'hostname=${hostname:uristring}',
     'arch=${buildarch:uristring}',
@@ -116,7 +119,7 @@ export function leadTo(server: string, isOffline = false): string {
   ]);
 }
 
-/** The system that a profile of matchbox boots, as the profile describes it. */
+/** The script that boots a matchbox profile. */
 export function profileScript(
   { group, kernel, initrd, args }: MatchboxBoot,
   more: readonly string[],
@@ -149,7 +152,7 @@ export function holdScript(why: string, server: string): string {
   ]);
 }
 
-/** The script that iPXE 2 fetches by itself from the place of its own binary. */
+/** The script that iPXE 2 loads automatically from the folder of its own binary. */
 export function autoexecScript(script: string): string {
   return lines([
     '#!ipxe',

@@ -3,12 +3,12 @@
  * ends in a backslash to the next, and then expands `${…}` in each word (iPXE `core/exec.c`, `image/script.c`).
  */
 
-/** The first word of the text that would end the command that it is put into. */
+/** Returns the first word in the text that would terminate an iPXE command. */
 export function commandEndIn(text: string): string | undefined {
   return text.split(/[^\S\n\r]+/).find((word) => /^(?:&&|\|\||;|#.*)$|\p{Cc}/u.test(word));
 }
 
-/** For `echo` and comments: the text without the characters that mean something to iPXE. */
+/** Removes iPXE's special characters, to make the text safe for `echo` and comments. */
 export function echoed(text: string): string {
   return text.replaceAll(/\p{Cc}|[$&|;#\\]/gu, ' ');
 }

@@ -1,14 +1,14 @@
 /**
- * A router that names one boot file for all clients sends every one of them here for that name: BIOS, UEFI, and iPXE itself. This chooses what the
- * client can run instead. It goes by the TFTP request alone, because DHCP from another VLAN may never arrive here. Pure.
+ * Substitutes a boot file that the client can run, for routers that give BIOS, UEFI and iPXE clients the same file name. It uses only the TFTP
+ * request, because DHCP from another VLAN may never arrive here. Pure.
  */
 
-/** Under it iPXE gets a binary, and not the script: for the iPXE of a card that cannot run the script. */
+/** Files under this folder are never replaced by the script. It serves iPXE ROMs that cannot run the script. */
 export const BINARY_FOLDER = 'chain/';
 
 export type BootFile = { readonly kind: 'script' } | { readonly kind: 'file'; readonly path: string };
 
-/** `options`: those of the read request, in their order. */
+/** `options` are the read request's options, in wire order. */
 export function bootFileFor(path: string, options: ReadonlyMap<string, string>): BootFile {
   if (path.startsWith(BINARY_FOLDER)) return { kind: 'file', path: path.slice(BINARY_FOLDER.length) };
   if (path.startsWith('assets/')) return { kind: 'file', path };

@@ -1,4 +1,4 @@
-/** Fetches a file by TFTP, block by block as old firmware does: to see from outside whether a server hands it out. */
+/** A TFTP client that fetches block by block, as old firmware does, to test whether a server serves a file. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, type Clock } from '../../base/system.ts';
@@ -7,7 +7,7 @@ export interface TftpErrand {
   readonly server: string;
   readonly port?: number;
   readonly file: string;
-  /** Of this computer: where the answers come to. */
+  /** The local address to bind to. */
   readonly from: string;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -17,7 +17,7 @@ const BLOCK_BYTES = 512;
 /** A lost packet is sent again by the server within this time. */
 const PATIENCE_MS = 5_000;
 
-/** Gives the size in bytes; rejects with the reason. */
+/** Returns the file's size in bytes. */
 export async function fetchByTftp({ server, port = 69, file, from, clock, signal }: TftpErrand): Promise<number> {
   const socket = createSocket('udp4');
   let blocks = 0;

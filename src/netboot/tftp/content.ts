@@ -2,10 +2,10 @@
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 
 export interface TftpContent {
-  /** What it is, where that may be another file than the client asked for. */
+  /** The name of the file actually served, which may differ from the one requested. */
   readonly name?: string;
   readonly sizeBytes: number;
-  /** Copies into the target, from its offset on; fast, since each packet waits for it. */
+  /** Copies bytes into `target` at `offset`. Must be fast, since it runs for every packet. */
   read(target: Buffer, offset: number, from: number, length: number): void;
   close(): void;
 }
@@ -19,7 +19,7 @@ export function textContent(text: string): TftpContent {
   };
 }
 
-/** iPXE's binaries are far smaller, images far larger. */
+/** Files up to this size are held in memory. iPXE's binaries are far smaller, and images far larger. */
 const MOST_IN_MEMORY = 4 * 2 ** 20;
 
 interface SharedFile {
@@ -27,10 +27,10 @@ interface SharedFile {
   users: number;
 }
 
-/** Files that are being fetched now: machines of a rack that is switched on ask for the same one at once. */
+/** Files being transferred, shared between clients because a whole rack may request one at once. */
 const inMemory = new Map<string, SharedFile>();
 
-/** Images are read block by block: what a rack fetches at once is in the system's cache, and once only. */
+/** Large files are read block by block, relying on the OS cache to hold one copy for all clients. */
 export function fileContent(path: string): TftpContent {
   const { size, ino, mtimeMs } = statSync(path);
   const cutOff = (): Error => new Error(`${path} has become shorter`);
@@ -39,7 +39,7 @@ export function fileContent(path: string): TftpContent {
     return {
       sizeBytes: fstatSync(file).size,
       read(target, offset, from, length) {
-        // Unfilled parts would have other memory of this process.
+        // A short read would leak process memory through the unfilled part of the packet.
         if (readSync(file, target, offset, length, from) < length) throw cutOff();
       },
       close: () => closeSync(file),

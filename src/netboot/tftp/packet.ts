@@ -5,7 +5,7 @@ export type TftpPacket =
       readonly kind: 'read';
       readonly file: string;
       readonly mode: string;
-      /** By lower-case name, as they were asked for. */
+      /** The requested options, by lower-case name. */
       readonly options: ReadonlyMap<string, string>;
     }
   | { readonly kind: 'write' }
@@ -20,7 +20,7 @@ export const DATA_HEADER = 4;
 /** No firmware names a longer file. */
 const LONGEST_REQUEST = 1_024;
 
-/** Undefined for what a server is not sent. */
+/** Returns undefined for malformed packets and for types that only a client receives. */
 export function parseTftpPacket(bytes: Uint8Array): TftpPacket | undefined {
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (buffer.length < 4) return undefined;
@@ -42,7 +42,7 @@ export function parseTftpPacket(bytes: Uint8Array): TftpPacket | undefined {
   }
 }
 
-/** The block of an acknowledgement; undefined for other packets. Thousands come for each file, so that it makes no object. */
+/** Returns an ACK's block number, or undefined for other packets. It avoids allocation, since each file causes thousands of ACKs. */
 export function acknowledgedBlock(bytes: Uint8Array): number | undefined {
   if (bytes.length < 4 || bytes[0] !== 0 || bytes[1] !== OPCODE.ack) return undefined;
   return ((bytes[2] ?? 0) << 8) | (bytes[3] ?? 0);
@@ -54,7 +54,7 @@ function parseRead(buffer: Buffer): TftpPacket | undefined {
   const [file = '', mode] = words;
   if (file === '' || mode === undefined) return undefined;
   const options = new Map<string, string>();
-  // The text after the last zero is no word.
+  // Ignore unterminated text after the last zero byte.
   for (let at = 2; at + 2 < words.length; at += 2) options.set((words[at] ?? '').toLowerCase(), words[at + 1] ?? '');
   return { kind: 'read', file, mode: mode.toLowerCase(), options };
 }
@@ -68,7 +68,7 @@ export function optionAckPacket(options: ReadonlyMap<string, string>): Uint8Arra
   return Buffer.concat([Buffer.of(0, OPCODE.optionAck), Buffer.from(words, 'latin1')]);
 }
 
-/** Into the first bytes of a packet; the number wraps from 65535 to 0, as every client of today takes it. */
+/** Writes the opcode and block number. The number wraps from 65535 to 0, as all current clients expect. */
 export function writeDataHeader(packet: Buffer, block: number): void {
   packet.writeUInt16BE(OPCODE.data, 0);
   packet.writeUInt16BE(block & 0xff_ff, 2);

@@ -19,18 +19,18 @@ import { negotiate, Transfer, type ToSend } from './transfer.ts';
 export type TftpEvent = { readonly address: string; readonly file: string } & (
   | { readonly kind: 'sent'; readonly sizeBytes: number; readonly ms: number }
   | { readonly kind: 'refused'; readonly why: string }
-  /** Many clients ask for the size first and break off; `isProbe` tells those. */
+  /** `isProbe` marks a client that only asked for the size and then aborted, which many do. */
   | { readonly kind: 'broken'; readonly why: string; readonly isProbe: boolean }
 );
 
 export interface TftpServerOptions {
-  /** IPv4 address at which it listens and from which it sends. */
+  /** The IPv4 address to listen on and send from. */
   readonly address: string;
   readonly port?: number;
-  /** Of a socket that is bound already. */
+  /** The file descriptor of an already bound socket. */
   readonly descriptor?: number | undefined;
   readonly clock: Clock;
-  /** By a path without `..` and without a slash in front, and the options of the request. */
+  /** Looks up the content for a request. The path is relative and contains no `..`. */
   find(path: string, options: ReadonlyMap<string, string>): Promise<TftpContent | undefined>;
   tell(event: TftpEvent): void;
 }
@@ -41,7 +41,7 @@ export interface TftpServer {
 }
 
 const TICK_MS = 250;
-/** A rack that is switched on at once; more is noise. */
+/** Enough for a whole rack booting at once. */
 const MOST_TRANSFERS = 4_096;
 
 const CANNOT_BE_READ = 'the file cannot be read';
@@ -62,7 +62,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
     // Nothing can be sent to port 0: Node.js throws.
     if (from.port !== 0) core.receive(socket, bytes, from);
   });
-  // For a descriptor the event comes during the call.
+  // Subscribe first: with a descriptor, the event fires synchronously inside `bind`.
   const listening = once(socket, 'listening');
   try {
     if (options.descriptor === undefined) socket.bind(options.port ?? 69, options.address);
@@ -84,7 +84,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
 
 class TftpCore {
   readonly #options: TftpServerOptions;
-  /** By the client's address and port: a question that is asked again starts no second transfer. */
+  /** Transfers by client address and port, so that a retransmitted request starts no second transfer. */
   readonly #running = new Map<string, Running | undefined>();
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
@@ -97,7 +97,7 @@ class TftpCore {
     const packet = parseTftpPacket(bytes);
     if (packet === undefined || packet.kind === 'ack' || packet.kind === 'error') return;
     const file = packet.kind === 'read' ? packet.file : '';
-    /** `told`: in place of a reason that names files of this computer. */
+    /** `told` is sent to the client instead of a `why` that would reveal local paths. */
     const refuse = (code: number, why: string, told = why): void => {
       if (this.#isClosed) return;
       socket.send(errorPacket(code, told), from.port, from.address);
@@ -227,7 +227,7 @@ function readBlock({ content, transfer }: Running, block: number): Buffer {
   const { blockSize } = transfer.options;
   const from = (block - 1) * blockSize;
   const length = Math.min(blockSize, content.sizeBytes - from);
-  // `read` fills it, or throws.
+  // Uninitialized memory is safe here: `read` fills the buffer or throws.
   const packet = Buffer.allocUnsafe(DATA_HEADER + length);
   writeDataHeader(packet, block);
   if (length > 0) content.read(packet, DATA_HEADER, from, length);

@@ -1,22 +1,22 @@
 /**
- * One file on its way to one client: which blocks go out when (RFC 1350, windows by RFC 7440). Pure but for its own state: it says what is to
- * be sent, and is told what came back and what time it is.
+ * The state machine of one TFTP transfer (RFC 1350, windows: RFC 7440). It does no I/O: given ACKs and the time, it returns the blocks to
+ * send.
  */
 
 export interface TransferOptions {
   readonly blockSize: number;
-  /** Blocks that go out before an acknowledgement is waited for. */
+  /** The number of blocks to send before waiting for an ACK. */
   readonly windowSize: number;
   readonly timeoutMs: number;
-  /** Those that the client asked for and gets, as they are written back to it; empty: it asked for none. */
+  /** The accepted options, as echoed to the client. Empty if the client requested none. */
   readonly accepted: ReadonlyMap<string, string>;
 }
 
-/** An Ethernet frame of 1500 bytes without IP, UDP and TFTP headers: larger blocks would be sent in pieces, which old ROMs cannot put together. */
+/** A 1500-byte Ethernet frame minus IP, UDP and TFTP headers. Larger blocks would be fragmented, and old ROMs cannot reassemble them. */
 const LARGEST_BLOCK = 1_468;
 const LARGEST_WINDOW = 64;
 
-/** An option that makes no sense is left out of the answer, as if it were not known (RFC 2347). */
+/** An option with an invalid value is ignored like an unknown one (RFC 2347). */
 export function negotiate(asked: ReadonlyMap<string, string>, sizeBytes: number): TransferOptions {
   const accepted = new Map<string, string>();
   const take = (name: string, least: number, most: number, largest = most): number | undefined => {
@@ -34,7 +34,7 @@ export function negotiate(asked: ReadonlyMap<string, string>, sizeBytes: number)
   return { blockSize, windowSize, timeoutMs, accepted };
 }
 
-/** Block numbers count from 1 without end; `options`: the answer to the client's options. */
+/** A range of blocks, numbered from 1 without wrapping, or `options` for the option acknowledgement. */
 export type ToSend = 'options' | { readonly from: number; readonly to: number };
 
 export type TransferState = 'open' | 'done' | 'silent';
@@ -43,10 +43,10 @@ const MOST_TRIES = 5;
 
 export class Transfer {
   readonly options: TransferOptions;
-  /** The last one is shorter than the others, if need be empty: that is how a client knows the end. */
+  /** The number of the final block, which signals the end by being short or empty. */
   readonly lastBlock: number;
   state: TransferState = 'open';
-  /** The last block that the client has; -1 until it has taken the options. */
+  /** The last acknowledged block, or -1 until the client acknowledges the options. */
   #acked: number;
   #sent = 0;
   #tries = 0;
@@ -64,7 +64,7 @@ export class Transfer {
     return this.#acked < 0 ? 'options' : this.#window();
   }
 
-  /** `wire`: the block number as it came, modulo 65536. Undefined: nothing is to be sent. */
+  /** Handles an ACK and returns what to send next, if anything. `wire` is the block number modulo 65536. */
   acknowledge(wire: number, now: number): ToSend | undefined {
     if (this.state !== 'open') return undefined;
     if (this.#acked < 0) {
@@ -74,14 +74,14 @@ export class Transfer {
     const block = this.#acked + ((wire - this.#acked) & 0xff_ff);
     if (block > this.#sent) return undefined;
     if (block > this.#acked) return this.#proceed(block, now);
-    // In lock-step an answer to a repeated acknowledgement would double every packet from then on. In a window it says "none of these
-    // came", and is believed once.
+    // In lock-step mode, answering a duplicate ACK would double every later packet. With a window, a duplicate means that the window was lost,
+    // so resend it once.
     if (this.options.windowSize === 1 || this.#repeated) return undefined;
     this.#repeated = true;
     return this.#window();
   }
 
-  /** Sends again what was not answered in time. */
+  /** Retransmits after a timeout. */
   tick(now: number): ToSend | undefined {
     if (this.state !== 'open' || now < this.#deadline) return undefined;
     this.#tries += 1;

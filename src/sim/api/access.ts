@@ -51,7 +51,7 @@ const ACCESS: Readonly<Record<string, readonly string[]>> = {
   MetaDelete: [...ADMIN, 'os:meta:writer'],
 };
 
-/** Methods of administrators that any client may call on a node in maintenance. */
+/** Admin methods that any client may call on a node in maintenance mode. */
 const OPEN_IN_MAINTENANCE = ['ApplyConfiguration', 'BlockDeviceWipe'];
 
 /** The small maintenance server of 1.11 and 1.12. */
@@ -69,7 +69,7 @@ export interface MethodName {
   readonly method: string;
 }
 
-/** The refusal that comes before the method itself, if any. */
+/** Returns a refusal if the caller may not invoke the method. */
 export function checkAccess(view: RunningView, caller: Caller, name: MethodName): Refusal | undefined {
   const { version, api } = view.run;
   if (!hasLifecycleService(version) && LATE_SERVICES.includes(name.service))

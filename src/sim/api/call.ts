@@ -1,7 +1,4 @@
-/**
- * The way of every call through a simulated node: faults, the machine's own state, routing to other nodes by metadata, access; then the
- * method itself.
- */
+/** The pipeline of every call to a simulated node: fault injection, machine state, routing by metadata, access control, and then the method. */
 import { Code, ConnectError, createContextKey, type ContextKey, type HandlerContext } from '@connectrpc/connect';
 import { sleep } from '../../base/system.ts';
 import type { CallFault } from '../faults.ts';
@@ -31,11 +28,11 @@ export const PEER_KEY: ContextKey<Peer> = createContextKey<Peer>(
 /** A simulated node's API as one transport serves it. */
 export interface Served {
   readonly simulation: Simulation;
-  /** The machine that has the address of the call. */
+  /** The machine that the client connected to. */
   readonly machine: string;
   readonly stores: StoreShelf;
   readonly streams: StreamCount;
-  /** The caller, where the transport knows it beforehand; else it is in the context of each call. */
+  /** The caller, if the transport knows it in advance. Otherwise it comes from each call's context. */
   readonly peer?: Peer;
 }
 
@@ -77,7 +74,7 @@ export interface Call {
   readonly caller: Caller;
   readonly signal: AbortSignal;
   readonly name: MethodName;
-  /** The running machine now; throws Unavailable when it has gone down meanwhile. */
+  /** The machine's current state. Throws Unavailable if the machine has gone down. */
   view(): RunningView;
   store(): ResourceStore;
   act<T>(transition: (turn: Turn) => T): T;
@@ -262,7 +259,7 @@ function callOn({ served, context, name }: Invocation, machine: string): Call {
   };
 }
 
-/** Never answers; ends with the call. */
+/** Blocks until the call is cancelled. */
 export function hang(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     const end = (): void => reject(new ConnectError('the caller went away', Code.Canceled));
@@ -271,7 +268,7 @@ export function hang(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** Only another node may name the client that it calls for. */
+/** Only another node may impersonate a client. */
 function callerOf(served: Served, context: HandlerContext): Caller {
   const { caller } = peerOf(served, context);
   const asserted = context.requestHeader.get('talos-role');
@@ -366,7 +363,7 @@ function routeOf(served: Served, context: HandlerContext, name: MethodName): Tar
   return { kind: 'one', machine: resolve(served, node) };
 }
 
-/** Up to 1.12 the certificate does not hold for 127.0.0.1, so that the hop to itself fails. */
+/** Up to 1.12 the certificate is not valid for 127.0.0.1, so a node cannot proxy to itself at that address. */
 function fanOutTarget(served: Served, address: string): string | undefined {
   const own = served.simulation.view(served.machine);
   const fails = address === '127.0.0.1' && own.run !== undefined && !loopbackIsInCertificate(own.run.version);
@@ -382,7 +379,7 @@ function isOwnAddress(served: Served, address: string): boolean {
   );
 }
 
-/** Another node with a secured API of the same cluster; undefined when nothing there answers. */
+/** Finds the node of this cluster whose secured API answers at the address, if any. */
 function resolve(served: Served, address: string): string | undefined {
   if (isOwnAddress(served, address)) return served.machine;
   const own = served.simulation.view(served.machine);

@@ -49,7 +49,7 @@ export function hasOnlyClientAuth(certificate: X509Certificate): boolean {
   return usage?.length === 1 && usage[0] === CLIENT_AUTH;
 }
 
-/** In process every call is a connection, and each certificate is read again. */
+/** Caches roles, since the in-process transport checks the certificate on every call. */
 const known = new WeakMap<X509Certificate, readonly string[]>();
 
 export function rolesOf(certificate: X509Certificate): readonly string[] {
@@ -59,7 +59,7 @@ export function rolesOf(certificate: X509Certificate): readonly string[] {
 }
 
 function readRoles(certificate: X509Certificate): readonly string[] {
-  // Node has no subject at all where there is nothing in it.
+  // Node returns undefined for an empty subject.
   const subject: string | undefined = certificate.subject;
   return (subject ?? '')
     .split('\n')
@@ -69,7 +69,7 @@ function readRoles(certificate: X509Certificate): readonly string[] {
     .map((attribute) => attribute.slice(2));
 }
 
-/** Roles that mean something to this version. */
+/** The caller's roles that this Talos version recognises. */
 export function effectiveRoles(caller: Caller, version: TalosVersion): readonly string[] {
   return caller.kind === 'anonymous' ? [] : caller.roles.filter((role) => knowsRole(version, role));
 }

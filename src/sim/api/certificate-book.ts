@@ -1,6 +1,6 @@
 /**
- * Keeps parsed certificates, and the result of checking who issued them. In process every call counts as a connection: a cluster's few
- * certificates would be parsed and verified thousands of times, which took most of the time of whole upgrades.
+ * Caches parsed certificates and issuer checks. The in-process transport treats every call as a connection, so verifying the same few
+ * certificates thousands of times would dominate an upgrade's run time.
  */
 import { X509Certificate } from 'node:crypto';
 
@@ -20,7 +20,7 @@ export class CertificateBook {
     return certificate;
   }
 
-  /** By name and by signature, also through the intermediate certificates that follow the first one in the text. */
+  /** Checks the issuer's name and signature, following any intermediate certificates in `pem`. */
   isIssuedBy(pem: string, authority: string): boolean {
     return once(this.#issued, [pem, authority], () => {
       const chain = (pem.match(BLOCK) ?? []).map((block) => this.read(block));
@@ -34,7 +34,7 @@ export class CertificateBook {
     });
   }
 
-  /** Whether the authority is among those of a text with one or more. */
+  /** Whether the PEM bundle `trusted` contains the authority. */
   holds(trusted: string, authority: string): boolean {
     return once(this.#held, [trusted, authority], () => {
       const wanted = this.read(authority).fingerprint256;
@@ -43,7 +43,7 @@ export class CertificateBook {
   }
 }
 
-/** By two texts and not by one that has both: a new text of some thousand letters would be made and hashed for every call. */
+/** Memoizes in nested maps, because a combined key of several kilobytes would be built and hashed on every call. */
 function once(
   verdicts: Map<string, Map<string, boolean>>,
   [pem, authority]: readonly [string, string],

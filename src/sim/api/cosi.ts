@@ -55,7 +55,7 @@ export function stateService(served: Served): ServiceImpl<typeof State> {
   };
 }
 
-/** Without the right to write anything; the small maintenance server knows no such difference (recordings 03, 08). */
+/** Whether the caller lacks write permission. The small maintenance server makes no such distinction (recordings 03, 08). */
 function isStranger(call: Call): boolean {
   const view = call.view();
   const isSmallServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);
@@ -238,7 +238,7 @@ function matchesTerm(value: string | undefined, operation: LabelTerm_Operation, 
   }
 }
 
-/** Each answer is made once for each version of a resource. */
+/** Caches the reply for each resource version. */
 function replyMaker<Reply>(
   make: (resource: MessageInitShape<typeof ResourceSchema>) => Reply,
 ): (resource: StoredResource) => Reply {

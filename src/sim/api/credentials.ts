@@ -1,4 +1,4 @@
-/** Credentials that a node makes for its callers: the admin kubeconfig and client configurations. */
+/** Credentials that a node issues to its callers: the admin kubeconfig and client configurations. */
 import { gzipSync } from 'node:zlib';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { stringify } from 'yaml';
@@ -69,7 +69,7 @@ export async function generateClientConfiguration(
   return { ca: bytes(ca.crt), crt: bytes(pair.crt), key: bytes(pair.key), talosconfig: bytes(talosconfig) };
 }
 
-/** Certificates are for clients whose clock runs at its own pace: their time is the wall's, moved by the machine's own error. */
+/** Clients do not run on simulated time, so certificates use the wall clock plus the machine's clock skew. */
 function certificateTime(call: Call): Date {
   return new Date(wallClock.now() + call.view().machine.clockSkewMs);
 }

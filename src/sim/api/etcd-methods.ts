@@ -1,4 +1,4 @@
-/** The Etcd* methods. Before there is an etcd they never answer. */
+/** The Etcd* methods. They hang until etcd is running. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
 import {
@@ -32,7 +32,7 @@ import { chunks } from './machine-reads.ts';
 
 /** How long Talos' etcd client looks for a member that has a leader. */
 const NO_LEADER_MS = 3_000;
-/** Between two attempts to leave a cluster that is not whole (internal/pkg/etcd/etcd.go). */
+/** Delay between attempts to leave an unhealthy cluster (internal/pkg/etcd/etcd.go). */
 const LEAVE_PERIOD_MS = 10_000;
 
 export async function listMembers(call: Call, isLocal: boolean): Promise<MessageInitShape<typeof EtcdMembersSchema>> {
@@ -51,8 +51,8 @@ export async function listMembers(call: Call, isLocal: boolean): Promise<Message
 }
 
 /**
- * The etcd that answers first when all control planes are asked. Where there are two, it is by chance that of another node; here it is
- * always the older one. Undefined: none runs.
+ * The etcd cluster that answers when all control planes are queried, if any runs. After a split, real Talos reaches either one by chance; the
+ * simulator prefers the older.
  */
 function anyEtcd(call: Call): ClusterState | undefined {
   const { run, world } = call.view();
@@ -123,14 +123,14 @@ export async function listAlarms(call: Call): Promise<Alarms> {
   return alarmsOf((await requireEtcd(call, 'etcd alarm list')).cluster);
 }
 
-/** Answers with those that it has cleared. Where the cause is still there, the alarm is back at once. */
+/** Returns the cleared alarms. An alarm whose cause persists is raised again at once. */
 export async function disarmAlarms(call: Call): Promise<Alarms> {
   const { cluster } = await requireEtcd(call, 'etcd alarm disarm');
   changeEtcd(call, (etcd) => raiseAlarms({ ...etcd, noSpace: [], corrupt: [] }));
   return alarmsOf(cluster);
 }
 
-/** Only the file of the member that is asked; an alarm stays. */
+/** Shrinks only this member's database file, and does not clear alarms. */
 export async function defragment(call: Call): Promise<Record<string, never>> {
   const { member } = await requireEtcd(call, 'etcd defragment');
   changeEtcd(call, (etcd) => updateMember(etcd, member.id, { fileBytes: sizesOf(etcd, member).used }));
@@ -196,7 +196,7 @@ export async function* snapshot(call: Call): AsyncGenerator<{ bytes: Uint8Array 
   else yield* chunks(encodeSnapshot({ cluster, facts: call.view().run.config?.facts }));
 }
 
-/** The upload replaces what was there, and is only looked at by the next Bootstrap. */
+/** Stores the upload, replacing any earlier one. Only the next Bootstrap validates it. */
 export async function recover(
   call: Call,
   request: AsyncIterable<{ readonly bytes: Uint8Array }>,
@@ -216,10 +216,10 @@ interface LocalEtcd {
   readonly cluster: ClusterState;
 }
 
-/** Methods that do not hang without a majority: the member answers them by itself, or refuses them at once. */
+/** Methods that do not hang without quorum, because the member answers or refuses them locally. */
 const WITHOUT_MAJORITY = ['etcd status', 'etcd snapshot', 'etcd leave', 'etcd remove member'];
 
-/** This node's own member; without one the call hangs, and most do so without a majority, too. */
+/** Returns this node's etcd member. Hangs if there is none and, for most methods, if etcd has no quorum. */
 export async function requireEtcd(call: Call, what: string): Promise<LocalEtcd> {
   requireControlPlane(call, what);
   const local = localEtcd(call);
@@ -240,7 +240,7 @@ export function requireControlPlane(call: Call, what: string): RunningView {
   return view;
 }
 
-/** `MAJOR.MINOR`, at least 3.5. */
+/** Checks that the version is `MAJOR.MINOR` and at least 3.5. */
 export function checkDowngrade(version: string): void {
   if (version === '') throw new ConnectError('version is required for etcd downgrade', Code.InvalidArgument);
   const match = /^(\d+)\.(\d+)$/.exec(version);

@@ -1,4 +1,4 @@
-/** Events as the wire carries them, with Talos' own type urls, and the stream of them. */
+/** The Events stream, and the wire encoding of events with Talos' type URLs. */
 import { create, toBinary, type DescMessage, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs, type Timestamp } from '@bufbuild/protobuf/wkt';
 import { Code as ErrorCode } from '../../gen/proto/common/common_pb.ts';
@@ -42,7 +42,7 @@ export async function* streamEvents(call: Call, request: EventsRequest): AsyncGe
     }
     // The stream ends without an error when the node goes down, right after the event about it.
     if (run.api.kind === 'down' && run.stage !== 'booting' && run.stage !== 'installing') return;
-    // … and with the maintenance API that it was opened on.
+    // A stream opened on the maintenance API ends when that API stops.
     if (openedOn.kind === 'maintenance' && run.api.kind === 'secure') throw gracefulStop();
     // Events that happened while the last ones were being sent are sent at once.
     if (call.simulation.view(call.machine).run !== run) continue;
@@ -55,7 +55,7 @@ function helloId(call: Call): string {
   return call.view().run.events.at(-1)?.id ?? '0'.repeat(20);
 }
 
-/** The id behind which the stream begins; everything newer is sent. */
+/** The id after which the stream starts. */
 function startingPoint(call: Call, request: EventsRequest): string {
   const { events } = call.view().run;
   const newest = events.at(-1)?.id ?? '';

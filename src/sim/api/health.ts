@@ -9,7 +9,7 @@ import type { Call } from './call.ts';
 
 interface Check {
   readonly name: string;
-  /** Undefined when it holds, else what is wrong. */
+  /** Describes the problem, or returns undefined if the check passes. */
   readonly problem: (views: readonly RunningView[]) => string | undefined;
 }
 

@@ -64,7 +64,7 @@ export async function apply(
   return { mode: encodeMode(reply.mode, request.mode), modeDetails: reply.details, warnings: [...reply.warnings] };
 }
 
-/** Of a text that may be anything. */
+/** The installer image in a config. Undefined if the text cannot be parsed. */
 function installerOf(text: string): string | undefined {
   try {
     return readConfig(text).install?.image;
@@ -73,7 +73,7 @@ function installerOf(text: string): string | undefined {
   }
 }
 
-/** A mode that has no name is the one that was asked for. */
+/** An unknown mode is echoed back as requested. */
 function encodeMode(mode: ApplyMode, asked: ApplyConfigurationRequest_Mode): ApplyConfigurationRequest_Mode {
   if (typeof mode === 'number') return asked;
   for (const [encoded, name] of MODES) if (name === mode) return encoded;
@@ -170,10 +170,10 @@ export function rollback(call: Call): Record<string, never> {
   return {};
 }
 
-/** The old upgrade: pulls, asks etcd, and reboots by itself. Its lock in etcd is free again before the call answers. */
+/** The legacy upgrade: pulls the image, checks etcd, and reboots. Its etcd lock is released before the call returns. */
 export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ack: string; actorId: string }> {
   refuseInContainer(call);
-  // Into the store in memory, whatever the others have.
+  // Always pull, since this call uses the in-memory image store and ignores the others.
   await pullImage(call, request.image, (why) => refusedInstaller(request.image, why));
   const { run } = call.view();
   const isUnchecked = request.force || (request.preserve && preserveSkipsEtcdChecks(run.version));
@@ -192,7 +192,7 @@ function refusedInstaller(image: string, why: string): ConnectError {
   return new ConnectError(`error validating installer image "${image}": ${why}`, Code.Unknown);
 }
 
-/** So long Talos waits for the answer of one member. */
+/** How long Talos waits for one member to answer. */
 const MEMBER_ANSWER_MS = 15_000;
 
 async function askEtcdMembers(call: Call): Promise<void> {
@@ -214,7 +214,7 @@ async function askEtcdMembers(call: Call): Promise<void> {
   }
 }
 
-/** The content of an image is found out when it is pulled, and then remembered. */
+/** Looks up an image's content on its first pull, and caches it. */
 export async function learnImage(call: Call, reference: string | undefined): Promise<void> {
   if (reference === undefined || call.simulation.world().images[reference] !== undefined) return;
   const named = await call.simulation.imageSource(reference);
@@ -273,7 +273,7 @@ function requireService(call: Call, id: string): { readonly state: string } {
   return service;
 }
 
-/** Anything else counts as running: etcd that waits for its bootstrap, too. */
+/** Service states that count as stopped. All others count as running, including etcd waiting for bootstrap. */
 const STOPPED = ['Initialized', 'Finished', 'Failed', 'Skipped'];
 
 function isControllable(id: string, includesKubelet: boolean): boolean {
@@ -304,7 +304,7 @@ function metaId(key: number): string {
   return `0x${key.toString(16).padStart(2, '0')}`;
 }
 
-/** Pulls take the time of the table. What no factory makes is there, but for references that are none. */
+/** Pulls an image with the configured latency. Every valid reference outside an Image Factory exists. */
 export async function pullImage(
   call: Call,
   reference: string,

@@ -165,7 +165,7 @@ export interface PodContainer {
   readonly pod: string;
   /** As `talosctl containers -k` lists it: pod, name and the beginning of the container's own id. */
   readonly id: string;
-  /** Of one that has ended: its last words. */
+  /** The last error message, if the container has exited. */
   readonly problem?: string | undefined;
 }
 
@@ -233,7 +233,7 @@ export function requireCri(view: RunningView, what: string): void {
   );
 }
 
-/** Of a kubelet whose Node has gone since it registered; as a real kubelet 1.34 logs it, shortened. */
+/** The log lines of a kubelet whose Node was deleted after registration, shortened from a real kubelet 1.34. */
 function lostNodeLines({ run, cluster, network: { hostname } }: RunningView): readonly string[] {
   if (!run.hasRegistered || cluster === undefined || hostname in cluster.kubernetes.nodes) return [];
   const err = `error getting node "${hostname}": nodes "${hostname}" not found`;
@@ -262,7 +262,7 @@ function eventText(data: TalosEventData): string {
 }
 
 const PULL_REPORT_MS = 15_000;
-/** Of an installer with a few extensions, in MiB. */
+/** The size of an installer with a few extensions, in MiB. */
 const INSTALLER_MIB = 120;
 
 /** machined reports a pull at its beginning, and then every 15 s. */
@@ -278,7 +278,7 @@ function pullLines({ now, latencies, run: { pull } }: RunningView): readonly (re
   return lines;
 }
 
-/** One message each. With `follow` it continues with new messages; `tail` leaves out the old ones. */
+/** Streams the kernel log, one line per message. `follow` waits for new lines; `tail` skips the existing ones. */
 export async function* dmesg(call: Call, request: DmesgRequest): AsyncGenerator<{ bytes: Uint8Array }> {
   const { bootId } = call.view().run;
   let sent = request.tail ? kernelLines(call.view()).length : 0;
@@ -304,7 +304,7 @@ function kernelLines(view: RunningView): readonly string[] {
   ];
 }
 
-/** Streams of bytes come in messages of at most 1024. */
+/** Splits bytes into stream messages of at most 1024 bytes. */
 export function* chunks(bytes: Buffer): Generator<{ bytes: Uint8Array }> {
   for (let offset = 0; offset < bytes.length; offset += 1024)
     yield { bytes: new Uint8Array(bytes.subarray(offset, offset + 1024)) };

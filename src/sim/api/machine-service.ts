@@ -253,7 +253,7 @@ function containers(call: Call, namespace: string, driver: ContainerDriver): { c
   }
   const row = { namespace, pid: 2000 };
   return {
-    // The sandbox of each pod comes before its containers, by the name of the pod.
+    // Each pod's sandbox is listed before its containers, under the pod's name.
     containers: runningPods(view).flatMap(({ name, pod, id, problem }, index) => [
       { ...row, id: pod, name: pod, podId: pod, status: 'SANDBOX_READY', internalId: pod, image: 'pause' },
       {

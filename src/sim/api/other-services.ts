@@ -200,14 +200,14 @@ function refuseSecondInstaller(call: Call): void {
     throw new ConnectError('another installation/upgrade is already in progress', Code.FailedPrecondition);
 }
 
-/** One at a time on a node. It goes on to its end when its caller has left; only a reboot cuts it off. */
+/** Runs the installer; a node runs only one at a time. It continues if the caller disconnects, and only a reboot stops it. */
 async function* runInstaller(call: Call, order: InstallerOrder): AsyncGenerator<LifecycleReply> {
   const error = call.act((turn) => startInstaller(turn, order));
   const exitCode = installerExitCode(call.view().machine, error);
   yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };
   await sleep(call.simulation.clock, call.simulation.latencies.upgrade, call.signal);
   const last = error === undefined ? 'installation of the boot entry is done\n' : `Error: ${error}\n`;
-  // Talos sends what it reads from a pipe, wherever a line ends.
+  // Talos forwards raw pipe output, so a line can be split across messages.
   for (const value of [last.slice(0, 10), last.slice(10)]) yield { progress: { response: { case: 'message', value } } };
   yield { progress: { response: { case: 'exitCode', value: exitCode } } };
 }
@@ -255,7 +255,7 @@ export function imageService(served: Served): ServiceImpl<typeof ImageService> {
   };
 }
 
-/** Archives are not read: nothing that is sent is an image. */
+/** Import is not simulated: every archive is rejected. */
 async function importImage(_call: Call, request: AsyncIterable<ImageServiceImportRequest>): Promise<never> {
   for await (const _ of request);
   throw new ConnectError('failed to import image: unrecognized image format', Code.Internal);

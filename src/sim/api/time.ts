@@ -1,4 +1,4 @@
-/** TimeService: a node asks a time server, which it only reaches when its network leads there. */
+/** TimeService: the node queries a time server, which works only if its network can reach that server. */
 import { isIP } from 'node:net';
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
@@ -9,7 +9,7 @@ import { sleep } from '../../base/system.ts';
 import type { MachineView } from '../machine/view.ts';
 import { unary, type Call, type Served } from './call.ts';
 
-/** github.com/beevik/ntp waits so long for an answer. */
+/** The query timeout of github.com/beevik/ntp. */
 const TIMEOUT_MS = 5_000;
 
 export function timeService(served: Served): ServiceImpl<typeof TimeService> {
@@ -30,7 +30,7 @@ async function ask(call: Call, server: string): Promise<MessageInitShape<typeof 
   return { server, localtime: timestampFromMs(now + machine.clockSkewMs), remotetime: timestampFromMs(now) };
 }
 
-/** In Go's words; undefined when the server answers. */
+/** The error text that Go would give, or undefined if the server answers. */
 function whyUnanswered({ network, machine }: MachineView, server: string): string | undefined {
   const { addresses, hasResolver, hasWayOut } = network;
   const own = addresses.find(({ source, isLost }) => source !== 'vip' && isLost !== true);

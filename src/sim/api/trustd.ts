@@ -1,4 +1,4 @@
-/** trustd of a simulated control plane, as far as its check of the token: workers get their certificates without it (`follow-secrets.ts`). */
+/** A simulated trustd that only checks the token. Workers get their certificates another way (`follow-secrets.ts`). */
 import { Code, ConnectError, type ConnectRouter } from '@connectrpc/connect';
 import { SecurityService } from '../../gen/proto/security/security_pb.ts';
 import type { Simulation } from '../simulation.ts';

@@ -1,7 +1,7 @@
 /**
- * Lets other processes live in the time of a simulation, over a loopback socket that its world file names. One JSON object a line: the
- * simulator tells the time, `{"now": …}`, and the follower answers when it has nothing left to do, `{"next": …, "wasBusy": …}`. Between two
- * questions `{"wake": true}` says that it has something to do again.
+ * Shares a simulation's clock with other processes, over a loopback socket named in the world file. Each line is a JSON object: the simulator
+ * sends `{"now": …}`, and the follower replies `{"next": …, "wasBusy": …}` once it is idle. Between polls, a follower sends `{"wake": true}`
+ * if it has new work.
  */
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -14,7 +14,7 @@ export interface ClockServer {
   close(): void;
 }
 
-/** A process that was stopped must not stop the world for ever. */
+/** Timeout for a follower's reply, so that a suspended process cannot freeze the simulation. */
 const LONGEST_ANSWER_MS = 20_000;
 
 const HOST = '127.0.0.1';
@@ -48,7 +48,7 @@ const ABSENT: FollowerState = { wasBusy: false };
 
 function followerAt(socket: Socket, clock: PacedClock): { readonly follower: Follower; end(): void } {
   let answer: ((state: FollowerState) => void) | undefined;
-  /** It did not answer in time: it is not waited for until it does. */
+  /** Set when the follower times out. It is skipped until it sends a message again. */
   let isStopped = false;
   const settle = (state: FollowerState): void => {
     const settled = answer;

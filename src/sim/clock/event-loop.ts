@@ -1,15 +1,15 @@
-/** Tells when this process has nothing left to do but wait, so that simulated time may go on. */
+/** Detects when this process is idle, so that simulated time can advance. */
 import { monotonic, wallClock } from '../../base/system.ts';
 
-/** Turns of the event loop without input or output that count as quiet. */
+/** The process counts as idle after this many event loop turns without I/O. */
 const QUIET_TURNS = 4;
-/** A request to the system that takes longer than this is not waited for (a read from a pipe, say). */
+/** Stop waiting for an I/O request after this long (a read from a pipe, for example). */
 const LONGEST_REQUEST_MS = 2_000;
 
 export interface EventLoopWatch {
-  /** Resolves when everything that is ready has run. The value tells whether anything came in since the last time. */
+  /** Resolves when all ready work has run, to true if any I/O occurred since the last call. */
   settle(): Promise<boolean>;
-  /** The message that was just read belongs to the clock itself and is no work. */
+  /** Excludes the message just read from the I/O count, because it belongs to the clock protocol. */
   leaveOut(): void;
 }
 
@@ -27,7 +27,7 @@ export function watchEventLoop(): EventLoopWatch {
     return isNew;
   };
 
-  /** Files are read and written by other threads: no event tells of them before they are done. */
+  /** File I/O runs on other threads and produces no event until it completes, so poll for it. */
   const waitForRequests = async (): Promise<boolean> => {
     const startedAt = monotonic(wallClock);
     // Counting takes long in a process with many sockets.

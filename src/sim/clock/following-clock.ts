@@ -1,6 +1,6 @@
 /**
- * The clock of a command that works on the machines of a simulation in another process: their time, which waits for what the command has to
- * do. When the simulation ends, it goes on by the wall clock.
+ * The clock of a command that talks to a simulation in another process. It follows simulated time, which pauses while the command is busy, and
+ * falls back to the wall clock when the simulation ends.
  */
 import { connect, type Socket } from 'node:net';
 import { createScaledClock, wallClock, type Clock } from '../../base/system.ts';
@@ -9,7 +9,7 @@ import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { readLines } from './lines.ts';
 import { Timers, type Timer } from './timers.ts';
 
-/** One for each simulation: two in one process would each wait for the other to be idle, and time would stand still. */
+/** One clock per simulation. Two in the same process would each wait for the other to be idle, and time would stop. */
 const following = new Map<string, Clock>();
 
 export function createFollowingClock(address: SocketAddress, speed: number): Clock {
@@ -22,7 +22,7 @@ export function createFollowingClock(address: SocketAddress, speed: number): Clo
 interface Waiting {
   readonly ms: number;
   readonly callback: () => void;
-  /** Changes when the timer gets another clock. */
+  /** Replaced when the timer moves to another clock. */
   cancel: () => void;
 }
 
@@ -36,13 +36,13 @@ class FollowingTime implements Clock {
   readonly #socket: Socket;
   readonly #watch: EventLoopWatch = watchEventLoop();
   readonly #timers = new Timers<PlacedTimer>();
-  /** Set between two questions. They count from the next one: only that tells what time it is by then. */
+  /** Timers set between polls. They start at the next poll, which supplies the current time. */
   readonly #unplaced = new Set<Waiting>();
   #now: number = wallClock.now();
-  /** From this clock to that of the simulation. */
+  /** The simulation's time minus this clock's time. */
   #offset: number | undefined;
   #isAsked = false;
-  /** Present once the simulation is gone. */
+  /** The fallback clock, set once the simulation has ended. */
   #wall: Clock | undefined;
 
   constructor(address: SocketAddress, speed: number, onEnd: () => void) {

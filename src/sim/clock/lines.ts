@@ -1,4 +1,4 @@
-/** Messages between the clocks of a simulation: a JSON object a line. */
+/** Reads the messages between a simulation's clocks: one JSON object per line. */
 import type { Socket } from 'node:net';
 import type { EventLoopWatch } from './event-loop.ts';
 

@@ -1,7 +1,6 @@
 /**
- * The clock of a simulation that other processes share. It follows the wall clock, `speed` times as fast, but stops while any process
- * works: a busy computer makes a simulation slower and never lets a deadline pass. The time that work took is made up for in the next
- * waits, up to a limit.
+ * A simulation clock shared with other processes. It runs at `speed` times the wall clock, but pauses while any process is busy, so a loaded
+ * computer slows the simulation without causing timeouts. Later waits are shortened to catch up, within a limit.
  */
 import { monotonic, wallClock, type Clock } from '../../base/system.ts';
 import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
@@ -11,30 +10,30 @@ export interface PacedClock extends Clock {
   readonly waitsForWork: true;
   /** Counts the messages of followers. */
   readonly watch: EventLoopWatch;
-  /** Time only goes on when the follower has nothing to do. Returns the function that lets it go. */
+  /** Adds a follower, which must be idle for time to advance. Returns a function that removes it. */
   join(follower: Follower): () => void;
-  /** A process has work to do: idle ones are asked again before time goes on. */
+  /** Signals new work, so that all followers are polled again before time advances. */
   wake(): void;
-  /** No timer fires any more. */
+  /** Cancels all timers and stops the clock. */
   close(): void;
 }
 
 /** Another process that uses this clock. */
 export interface Follower {
-  /** Sends it the time, and resolves when it has done all work that was due. */
+  /** Sends the time to the follower, and resolves when it has done all work that was due. */
   ask(now: number): Promise<FollowerState>;
 }
 
 export interface FollowerState {
-  /** When its next timer is due; absent: it has none. */
+  /** When the follower's next timer is due, if it has one. */
   readonly next?: number;
-  /** It received something since it was asked last. */
+  /** True if the follower had I/O since the last poll. */
   readonly wasBusy: boolean;
 }
 
-/** At most this much of the time that work took is made up for. */
+/** The maximum lag behind the wall clock that is caught up later. */
 const MOST_BEHIND_MS = 1_000;
-/** Shorter waits cost more than they last. */
+/** Shorter waits are skipped, since the timer overhead would exceed them. */
 const SHORTEST_WAIT_MS = 0.5;
 
 export function createPacedClock(speed: number): PacedClock {
@@ -48,10 +47,10 @@ class PacedTime implements PacedClock {
   readonly #timers = new Timers();
   readonly #followers = new Set<Follower>();
   #now = wallClock.now();
-  /** Wall time at which the world began; moved on when it is too far behind. */
+  /** The wall time at which the simulation started. It is moved forward if the simulation lags too much. */
   #wallStart = monotonic(wallClock);
   readonly #start: number = this.#now;
-  /** Present while all processes wait; then time passes. */
+  /** Set while all processes are idle and time is passing. */
   #rest: { readonly until: number; end(): void } | undefined;
   #isClosed = false;
   #isDriven = false;
@@ -114,7 +113,8 @@ class PacedTime implements PacedClock {
         continue;
       }
       this.#now = Math.max(this.#now, next);
-      // All at once: the calls of one look are due together, and asking every process between two of them took longer than they did.
+      // Fire all due timers together. The calls of one observation are due at once, and polling the followers between them costs more than the
+      // calls.
       for (let left = this.#timers.size; left > 0; left -= 1) {
         const due = this.#timers.takeDue(this.#now);
         if (due === undefined) break;
@@ -123,7 +123,7 @@ class PacedTime implements PacedClock {
     }
   }
 
-  /** Resolves when no process has anything to do any more, to the time of the next timer of all. */
+  /** Waits until all processes are idle, and returns the time of the earliest timer among them. */
   async #settle(): Promise<number | undefined> {
     for (;;) {
       await this.watch.settle();

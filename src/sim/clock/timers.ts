@@ -1,4 +1,4 @@
-/** The timers of a clock that does not run by itself. */
+/** The timers of a manually advanced clock. */
 export interface Timer {
   readonly at: number;
   readonly callback: () => void;
@@ -11,20 +11,20 @@ export class Timers<T extends Timer = Timer> {
     return this.#timers.size;
   }
 
-  /** Returns the function that cancels it. */
+  /** Returns a function that cancels the timer. */
   add(timer: T): () => void {
     this.#timers.add(timer);
     return () => this.#timers.delete(timer);
   }
 
-  /** The earliest, and of several at the same time the one that was set first. */
+  /** The earliest timer. Ties go to the one that was set first. */
   next(): T | undefined {
     let first: T | undefined;
     for (const timer of this.#timers) if (first === undefined || timer.at < first.at) first = timer;
     return first;
   }
 
-  /** The next one if its time has come. */
+  /** Removes and returns the next timer if it is due. */
   takeDue(now: number): T | undefined {
     const next = this.next();
     if (next === undefined || next.at > now) return undefined;

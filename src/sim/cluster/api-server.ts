@@ -1,7 +1,4 @@
-/**
- * What kube-apiserver of a simulated control plane answers: version, health, the objects of the cluster, and writes of those that people and
- * GitOps put there. Both transports put it behind their own transport.
- */
+/** The kube-apiserver of a simulated control plane: version, health, and reads and writes of objects. Both transports use it. */
 import { definitionStatus, isCacheCold, servedKinds } from './custom-kinds.ts';
 import { fillCalicoDefaults } from './calico.ts';
 import { certificateOrganizations } from './client-certificate.ts';
@@ -32,7 +29,7 @@ import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
 
 export interface ApiRequest {
   readonly method: string;
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string;
   /** PEM of the client's certificate, once the transport has checked who issued it; absent: anonymous. */
   readonly clientCertificate?: string;
@@ -40,7 +37,7 @@ export interface ApiRequest {
   readonly shownCertificate?: string | undefined;
   readonly headers?: Readonly<Record<string, unknown>> | undefined;
   readonly body?: string;
-  /** Of a PATCH it says which kind of patch the body is. */
+  /** For a PATCH, the content type selects the kind of patch. */
   readonly contentType?: string;
 }
 
@@ -48,7 +45,7 @@ export interface ApiReply {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
-  /** For the header `Retry-After`. */
+  /** The value for the `Retry-After` header. */
   readonly retryAfterMs?: number;
 }
 
@@ -135,7 +132,7 @@ function versionOf(simulation: Simulation, machine: string): Readonly<Record<str
   };
 }
 
-/** The objects of a kind that the cluster makes by itself, beside those that were put into it. */
+/** Listers for the kinds whose objects the cluster generates itself, in addition to stored ones. */
 const DERIVED: Readonly<Record<string, (moment: ClusterMoment) => readonly KubernetesObject[]>> = {
   nodes: nodeObjects,
   pods: (moment) => [...podObjects(moment), ...workloadPods(moment)],
@@ -215,7 +212,7 @@ function objectsOf(moment: ClusterMoment, kind: ObjectKind): readonly Kubernetes
   );
 }
 
-/** `involvedObject.kind=Node,reason=Pulling`. */
+/** Parses a selector such as `involvedObject.kind=Node,reason=Pulling`. */
 function parseFieldSelector(text: string): (object: KubernetesObject) => boolean {
   const terms = text.split(',').filter((term) => term.includes('='));
   return (object) =>
@@ -225,7 +222,7 @@ function parseFieldSelector(text: string): (object: KubernetesObject) => boolean
     });
 }
 
-/** Equality, `in`, `notin`, existence, joined by commas. */
+/** Parses a label selector: comma-separated equality, `in`, `notin` and existence terms. */
 function parseSelector(text: string): (labels: Readonly<Record<string, string>>) => boolean {
   const terms =
     text
@@ -251,7 +248,7 @@ function parseSelector(text: string): (labels: Readonly<Record<string, string>>)
   return (labels) => tests.every((test) => test(labels));
 }
 
-/** Nodes are patched; of all other kinds, objects are created, replaced, patched, applied and deleted. */
+/** Handles writes. Nodes can only be patched and deleted; other objects can also be created, replaced and applied. */
 function answerWrite(simulation: Simulation, machine: string, request: ApiRequest, url: URL): ApiReply {
   const { method, body = '' } = request;
   const { cluster } = simulation.view(machine);
@@ -358,7 +355,7 @@ interface AskedWrite {
   readonly body: string;
 }
 
-/** A POST makes what is not there yet; a PUT, PATCH or DELETE that names a version is for that one only. */
+/** Checks preconditions: a POST needs an unused name, and a resourceVersion in a PUT, PATCH or DELETE must match. */
 function conflictOf(simulation: Simulation, machine: string, asked: AskedWrite): ApiReply | undefined {
   const { method, path, body } = asked;
   const { cluster } = simulation.view(machine);

@@ -1,13 +1,13 @@
 /**
- * What Talos puts into every new cluster: flannel, kube-proxy and CoreDNS, with the image versions of its minor, and the inline manifests of the config.
- * Service accounts, roles and the tokens of kubelets are left out (siderolabs/talos k8s/manifest.go and its templates).
+ * Talos' bootstrap manifests: flannel, kube-proxy and CoreDNS at each minor's image versions, plus the config's inline manifests. Service
+ * accounts, roles and kubelet tokens are left out (siderolabs/talos k8s/manifest.go and its templates).
  */
 import type { ConfigFacts } from '../machine/config.ts';
 import { flagAt, type Tree } from '../machine/tree.ts';
 import type { TalosVersion } from '../versions.ts';
 
 export interface BootstrapManifest {
-  /** `10-kube-proxy`; Talos applies them in this order. */
+  /** For example `10-kube-proxy`. Talos applies manifests in id order. */
   readonly id: string;
   readonly objects: readonly Tree[];
 }
@@ -19,7 +19,7 @@ const VERSIONS: Readonly<Record<number, { readonly flannel: string; readonly cor
   14: { flannel: '0.28.9', coreDns: 'v1.14.6' },
 };
 
-/** Asked after everything that happens. */
+/** Cached, since the manifests are needed after every state change. */
 const known = new WeakMap<ConfigFacts, Map<string, readonly BootstrapManifest[]>>();
 
 export function bootstrapManifests(facts: ConfigFacts, version: TalosVersion): readonly BootstrapManifest[] {

@@ -6,7 +6,7 @@ import { write } from './written-objects.ts';
 
 const DEFAULTS = { allowedUses: ['Workload', 'Tunnel'], blockSize: 26, nodeSelector: 'all()' };
 
-/** After every write; it does nothing to other kinds. */
+/** Called after every write. Ignores all kinds except Installation. */
 export function fillCalicoDefaults(turn: Turn, path: ObjectPath, written: Tree): void {
   const pools = path.kind.kind === 'Installation' ? listAt(written, 'spec', 'calicoNetwork', 'ipPools') : [];
   if (pools.length === 0) return;

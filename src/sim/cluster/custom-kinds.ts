@@ -1,12 +1,12 @@
-/** Custom kinds: served a moment after their definition was made. */
+/** Custom resource kinds, which are served shortly after their CRD is created. */
 import { flagAt, listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import type { ClusterState } from '../machine/turn.ts';
 import { KINDS, type ObjectKind } from './kinds.ts';
 
-/** From the definition to its first use. */
+/** Delay from creating a CRD until it is established. */
 const ESTABLISHED_AFTER_MS = 1_000;
 
-/** From then until the server has filled its cache of the kind. */
+/** Further delay until the API server's cache for the kind is warm. */
 const CACHE_MS = 1_000;
 
 export function isCacheCold(cluster: ClusterState, { apiVersion, plural }: ObjectKind, now: number): boolean {
@@ -21,7 +21,7 @@ export function servedKinds({ kubernetes }: ClusterState, now: number): readonly
   return custom.length === 0 ? KINDS : [...KINDS, ...custom];
 }
 
-/** With the conditions that the server gives it. */
+/** Returns the CRD with its status conditions. */
 export function definitionStatus(definition: Tree, now: number): Tree {
   const status = isEstablished(definition, now) ? 'True' : 'False';
   const conditions = [

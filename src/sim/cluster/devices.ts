@@ -1,9 +1,9 @@
-/** Resources of nodes beyond processors and memory, and metrics-server's figures: only where the software for them was put into the cluster. */
+/** Extended node resources such as GPUs, and node metrics. Each exists only if its plugin or metrics-server is installed. */
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
 
-/** By the image of the plugin, or of the operator that makes it: what it offers, and how the extension with the driver begins that it needs. */
+/** Device plugins: the image of the plugin or its operator, the resource it offers, and the name prefix of the driver extension it needs. */
 const PLUGINS = [
   { image: 'rocm/k8s-device-plugin', resource: 'amd.com/gpu', extension: 'amdgpu' },
   { image: 'nvidia-device-plugin', resource: 'nvidia.com/gpu', extension: 'nvidia-container-toolkit' },
@@ -24,7 +24,7 @@ export function devicesOf(moment: ClusterMoment, node: KubernetesNode): Readonly
   );
 }
 
-/** Of the node-feature-discovery that comes with NVIDIA's operator. */
+/** The labels set by the node-feature-discovery that comes with NVIDIA's operator. */
 export function discoveredLabels(moment: ClusterMoment, node: KubernetesNode): Readonly<Record<string, string>> {
   const isThere = writtenOf(moment, 'Deployment').some(
     (object) => textAt(object, 'metadata', 'name') === 'gpu-operator',
@@ -34,7 +34,7 @@ export function discoveredLabels(moment: ClusterMoment, node: KubernetesNode): R
     : {};
 }
 
-/** Names with a slash are devices. */
+/** Resource names that contain a slash count as devices. */
 export function hasDevicesFor(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
   const offered = devicesOf(moment, node);
   const wanted = listAt(pod, 'spec', 'containers').flatMap((container) =>
@@ -43,7 +43,7 @@ export function hasDevicesFor(moment: ClusterMoment, pod: Tree, node: Kubernetes
   return wanted.filter((name) => name.includes('/')).every((name) => name in offered);
 }
 
-/** Undefined where metrics-server does not run: then nothing serves its API. */
+/** Undefined if metrics-server is not installed, since nothing then serves the metrics API. */
 export function nodeMetrics(moment: ClusterMoment): readonly KubernetesObject[] | undefined {
   if (!writtenOf(moment, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
     return undefined;

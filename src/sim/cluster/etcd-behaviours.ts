@@ -1,4 +1,4 @@
-/** The behaviour of simulated control planes with etcd, and how it is known. */
+/** The simulated etcd behaviours, and the evidence for each. */
 import type { Behaviour } from '../behaviours.ts';
 
 const ETCD_SERVICE = 'siderolabs/talos internal/app/machined/pkg/system/services/etcd.go';

@@ -1,6 +1,7 @@
 /**
- * etcd's database as a file: what EtcdSnapshot sends, what lies at member/snap/db, and what a recovery reads. It is a real bbolt file with
- * the keys that readers of snapshots look at, and a last one whose value is the simulated Kubernetes as JSON (etcd-io/bbolt internal/common; etcd server/storage/mvcc).
+ * etcd's database file, as sent by EtcdSnapshot, stored at member/snap/db and read by a recovery. It is a real bbolt file with the keys that
+ * snapshot readers use, plus one key that holds the simulated Kubernetes state as JSON (etcd-io/bbolt internal/common; etcd
+ * server/storage/mvcc).
  */
 import { createHash } from 'node:crypto';
 import type { ConfigFacts } from '../machine/config.ts';
@@ -24,7 +25,7 @@ export interface DatabaseSource {
   readonly facts: ConfigFacts | undefined;
 }
 
-/** As the file lies on the disk: without a checksum, and with room to grow behind its pages. */
+/** The on-disk form of the database: no checksum, and spare space after its pages. */
 export function encodeDatabase(source: DatabaseSource): Buffer {
   return Buffer.concat([encodePages(source), Buffer.alloc(PAGE)]);
 }
@@ -64,7 +65,7 @@ export function keyValueHead(key: string): Buffer {
   return Buffer.concat([Buffer.of(0x0a), varint(Buffer.byteLength(key)), Buffer.from(key), Buffer.of(0x2a)]);
 }
 
-/** A small bucket has its page in its own value. */
+/** A small bucket stores its page inline, in its value. */
 function inlineBucket(entries: readonly Entry[]): Buffer {
   const size = 16 + 16 * entries.length + Buffer.concat(entries.flat()).length;
   return Buffer.concat([Buffer.alloc(16), leafPage(0, entries).subarray(0, size)]);
@@ -101,7 +102,7 @@ export function leafPage(id: number, entries: readonly Entry[]): Buffer {
   return page;
 }
 
-/** 32-bit numbers, by their offsets. */
+/** Writes 32-bit numbers at the given offsets. */
 function writeWords(bytes: Buffer, words: Readonly<Record<number, number>>): void {
   for (const [at, word] of Object.entries(words)) bytes.writeUInt32LE(word, Number(at));
 }
@@ -112,7 +113,7 @@ export function varint(number: number): Buffer {
 
 export type UploadedDatabase =
   | { readonly kind: 'readable'; readonly checksum: 'right' | 'wrong' | 'none'; readonly objects: KubernetesCluster }
-  /** In the words of etcd's snapshot tool. */
+  /** `why` is the error text of etcd's snapshot tool. */
   | { readonly kind: 'broken'; readonly why: string };
 
 export function readDatabase(bytes: Buffer): UploadedDatabase {
@@ -130,7 +131,7 @@ export function readDatabase(bytes: Buffer): UploadedDatabase {
   };
 }
 
-/** A database of a real etcd says nothing that a simulated Kubernetes could read: it comes up without objects. */
+/** A real etcd database holds no simulator state, so it restores as a cluster without objects. */
 function objectsIn(pages: Buffer): KubernetesCluster {
   const head = pages.indexOf(VALUE_HEAD);
   if (head < 0) return withoutObjects(NO_KUBERNETES);

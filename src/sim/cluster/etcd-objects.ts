@@ -1,6 +1,6 @@
 /**
- * The keys that Kubernetes has in etcd, as far as a reader of snapshots looks at them. Objects are JSON here, and protobuf in a real one;
- * Secrets are really encrypted (k8s.io/apiserver pkg/storage/value/encrypt).
+ * The Kubernetes keys in etcd that snapshot readers use. Objects are JSON here, not protobuf as in a real cluster, but Secrets are really
+ * encrypted (k8s.io/apiserver pkg/storage/value/encrypt).
  */
 import { createCipheriv, createHash } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
@@ -10,7 +10,7 @@ import type { KubernetesCluster } from './kubernetes.ts';
 
 export type StoredObject = readonly [key: string, value: Buffer];
 
-/** `facts`: of the control plane that is asked. */
+/** `facts` is the config of the control plane that serves the database. */
 export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts | undefined): readonly StoredObject[] {
   if (facts === undefined || kubernetes.manifestsAppliedAt === undefined) return [];
   const nodes = Object.values(kubernetes.nodes);
@@ -38,7 +38,7 @@ function clusterText({ documents }: ConfigFacts): string {
   return JSON.stringify(documents.map((document) => document['cluster']));
 }
 
-/** `apps/v1 deployments NAMESPACE NAME`: only groups that are not Kubernetes' own stand in the path. */
+/** Converts `apps/v1 deployments NAMESPACE NAME` to an etcd path, which omits built-in API groups. */
 function pathOf(key: string): string {
   const [apiVersion = '', ...parts] = key.split(' ');
   const [group = ''] = apiVersion.split('/');
@@ -46,7 +46,7 @@ function pathOf(key: string): string {
   return [...(isOwn ? [] : [group]), ...parts].filter((part) => part !== '').join('/');
 }
 
-/** The key that a Secret was written with, `secretbox:key2:DIGEST`; the first one where that is not known. */
+/** Finds the key that encrypted a Secret (`secretbox:key2:DIGEST`). Defaults to the first key. */
 function keyOf(facts: ConfigFacts, used = ''): SecretsKey | undefined {
   const keys = secretsKeysIn(facts.documents);
   return keys.find(({ provider, name }) => used.startsWith(`${provider}:${name}:`)) ?? keys[0];
@@ -55,7 +55,7 @@ function keyOf(facts: ConfigFacts, used = ''): SecretsKey | undefined {
 function encrypt(plain: Buffer, key: SecretsKey | undefined): Buffer {
   if (key?.secret === undefined) return plain;
   const secret = Buffer.from(key.secret, 'base64');
-  // The same state gives the same file.
+  // Derive the nonce from the content, so that the same state gives the same file.
   const nonce = createHash('sha256').update(plain).digest();
   const prefix = Buffer.from(`k8s:enc:${key.provider}:v1:${key.name}:`);
   if (key.provider === 'secretbox')

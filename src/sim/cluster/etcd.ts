@@ -8,26 +8,26 @@ export interface EtcdMember {
   readonly id: string;
   /** Empty until the member has started once. */
   readonly name: string;
-  /** The simulated machine behind it. */
+  /** The simulated machine that runs the member. */
   readonly machine: string;
   readonly peerUrl: string;
   readonly clientUrl: string;
   readonly isLearner: boolean;
   /** The process runs and answers. */
   readonly isUp: boolean;
-  /** It runs with another CA than its peers or its node. */
+  /** True if the member uses a different CA than its peers or its node. */
   readonly isShutOut?: boolean;
   readonly since: number;
-  /** It was last started as etcd 3.7, not 3.6. */
+  /** True if the member last started as etcd 3.7, not 3.6. */
   readonly isNewer?: boolean;
-  /** `quota-backend-bytes` as it was when etcd started, and in which boot that was. */
+  /** The `quota-backend-bytes` that etcd started with, and the id of that boot. */
   readonly quota?: { readonly bytes: number; readonly bootId: string };
-  /** Of its database file, which only a defragmentation shrinks. */
+  /** The size of the member's database file, which only defragmentation shrinks. */
   readonly fileBytes?: number;
 }
 
 export interface EtcdCluster {
-  /** Counts the times that a new cluster was made under this id: more than one is a split. */
+  /** How often a cluster was bootstrapped under this id. More than once means a split. */
   readonly generation: number;
   readonly members: readonly EtcdMember[];
   readonly leader?: string;
@@ -35,7 +35,7 @@ export interface EtcdCluster {
   readonly raftIndex: number;
   /** `3.7` once all members run it, `downgraded` after EtcdDowngradeEnable; absent for 3.6. */
   readonly storage?: '3.7' | 'downgraded';
-  /** Of the data that every member holds. */
+  /** The size of the data that every member holds. */
   readonly usedBytes?: number;
   /** IDs of the members that have raised NOSPACE. Alarms are stored with the data, and last until they are disarmed. */
   readonly noSpace?: readonly string[];
@@ -53,7 +53,7 @@ export function hasQuorum(etcd: EtcdCluster): boolean {
   return voters.length > 0 && voters.filter((member) => member.isUp).length > voters.length / 2;
 }
 
-/** Whether a request to the member on this machine gets an answer: a majority is there, and the member is in touch with it. */
+/** Whether this machine's member can serve requests: etcd has quorum and the member is connected. */
 export function isServed(etcd: EtcdCluster, machine: string): boolean {
   return hasQuorum(etcd) && memberOf(etcd, machine)?.isUp !== false;
 }
@@ -73,8 +73,8 @@ export const UNHEALTHY = 'etcdserver: unhealthy cluster';
 export const LEAVE_PATIENCE_MS = 5 * 60_000;
 
 /**
- * Why etcd refuses to let a member go, in its own words; undefined when it does not (siderolabs/talos uses etcd's default,
- * strict-reconfig-check; etcd server/etcdserver/server.go mayRemoveMember).
+ * etcd's error text if it would refuse to remove the member (siderolabs/talos uses etcd's default, strict-reconfig-check; etcd
+ * server/etcdserver/server.go mayRemoveMember).
  */
 export function whyNotRemoved(etcd: EtcdCluster, id: string): string | undefined {
   if (!hasQuorum(etcd)) return 'etcdserver: no leader';
@@ -87,7 +87,7 @@ export function whyNotRemoved(etcd: EtcdCluster, id: string): string | undefined
   return left < 1 + Math.floor((voters.length - 1) / 2) ? UNHEALTHY : undefined;
 }
 
-/** Why no learner is taken in now; undefined when one is (mayAddMember; membership/cluster.go: one learner at a time, no address twice). */
+/** etcd's error text if it would refuse a new learner (mayAddMember; membership/cluster.go: one learner at a time, no duplicate address). */
 export function whyNoLearner(etcd: EtcdCluster, url?: string): string | undefined {
   if (!hasQuorum(etcd)) return 'etcdserver: no leader';
   if (votersOf(etcd).some((voter) => !voter.isUp)) return UNHEALTHY;
@@ -98,7 +98,7 @@ export function whyNoLearner(etcd: EtcdCluster, url?: string): string | undefine
 }
 
 export function addLearner(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
-  // One from before its disk was wiped, which nobody has removed, stays on the list.
+  // A stale member from before this machine was wiped stays listed until someone removes it.
   const others = etcd.members.map((other) =>
     other.machine === member.machine ? { ...other, machine: '', isUp: false } : other,
   );
@@ -110,7 +110,7 @@ export function updateMember(etcd: EtcdCluster, id: string, patch: Partial<EtcdM
   return withStorage(settle({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
 }
 
-/** The leader raises the version of the data to the lowest one of the members. A downgrade ends when all have the older one. */
+/** The leader raises the storage version to the lowest member version. A downgrade ends when all members run the older version. */
 function withStorage(etcd: EtcdCluster): EtcdCluster {
   const { storage, ...rest } = etcd;
   const newer = etcd.members.filter(({ isNewer }) => isNewer === true).length;
@@ -122,7 +122,7 @@ export function removeMember(etcd: EtcdCluster, id: string): EtcdCluster {
   return settle({ ...etcd, members: etcd.members.filter((member) => member.id !== id), raftIndex: etcd.raftIndex + 1 });
 }
 
-/** In the order in which etcd lists them. */
+/** The members in the order in which etcd lists them. */
 export function listedMembers(etcd: EtcdCluster): readonly EtcdMember[] {
   return etcd.members.toSorted((one, other) => (one.id < other.id ? -1 : 1));
 }
@@ -136,7 +136,7 @@ export function moveLeadership(etcd: EtcdCluster, id: string): EtcdCluster {
   return { ...etcd, leader: id, raftTerm: etcd.raftTerm + 1 };
 }
 
-/** Elects a leader when the present one is gone and a majority is there; without a majority there is none. */
+/** Elects a new leader if the current one is down. Without quorum there is no leader. */
 function settle(etcd: EtcdCluster): EtcdCluster {
   if (!hasQuorum(etcd)) {
     const { leader: _, ...rest } = etcd;
@@ -155,7 +155,7 @@ export function sizesOf(etcd: EtcdCluster, member: EtcdMember): { readonly file:
   return { file: Math.max(member.fileBytes ?? 8_192_000, used), used };
 }
 
-/** One member over its quota stops the writes of all. */
+/** One member over its quota blocks writes for the whole cluster. */
 export function takesWrites(etcd: EtcdCluster): boolean {
   return hasQuorum(etcd) && (etcd.noSpace ?? []).length + (etcd.corrupt ?? []).length === 0;
 }

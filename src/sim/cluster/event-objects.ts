@@ -1,5 +1,5 @@
 /**
- * Events of kubelets about full disks, in their own words (kubernetes/kubernetes pkg/kubelet: eviction_manager.go, image_gc_manager.go,
+ * Kubelet events about full disks, with the real message texts (kubernetes/kubernetes pkg/kubelet: eviction_manager.go, image_gc_manager.go,
  * events).
  */
 import { imageSpace } from '../machine/image-space.ts';
@@ -24,7 +24,7 @@ function eventsOf(node: KubernetesNode, moment: ClusterMoment): readonly Kuberne
     ...(load.pulling === undefined
       ? []
       : [
-          // Pulled anew each time that it was evicted.
+          // The image is pulled again after each eviction.
           event({
             about: { kind: 'Pod', name: 'workload', namespace: 'default' },
             reason: 'Pulling',

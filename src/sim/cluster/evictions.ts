@@ -10,7 +10,7 @@ import { isLifted } from './operator-budgets.ts';
 import { podObjects } from './system-pods.ts';
 import { deleting, isDeleting, scaleOf, workloadPods } from './workloads.ts';
 
-/** With the status that the controller gives them. */
+/** The budgets, with the status that the disruption controller computes. */
 export function budgetObjects(moment: ClusterMoment): readonly KubernetesObject[] {
   const pods = [...podObjects(moment), ...workloadPods(moment)];
   const ready = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod));
@@ -58,7 +58,7 @@ function statusOf(moment: ClusterMoment, budget: KubernetesObject, all: readonly
   };
 }
 
-/** The number of pods for a plain `minAvailable`; else what their controllers want. A text: why that cannot be told. */
+/** The pod count for a numeric `minAvailable`, otherwise the controllers' total scale. A string is an error message. */
 function expectedPods(
   moment: ClusterMoment,
   budget: KubernetesObject,
@@ -87,7 +87,7 @@ function desiredOf(budget: KubernetesObject, expected: number): number {
   return away === undefined ? 0 : Math.max(0, expected - partOf(away));
 }
 
-/** An empty selector is for all pods of the namespace, none at all for no pod. */
+/** An empty selector matches every pod in the namespace. A missing selector matches none. */
 function isGuarded(budget: KubernetesObject, pod: KubernetesObject): boolean {
   const spec = treeAt(budget, 'spec');
   if (budget.metadata.namespace !== pod.metadata.namespace || spec['selector'] === undefined) return false;
@@ -125,7 +125,7 @@ export interface Refusal {
   readonly cause?: string;
 }
 
-/** Undefined when the pod may go. */
+/** Returns undefined if the pod may be evicted. */
 export function refusalOf(moment: ClusterMoment, pod: KubernetesObject): Refusal | undefined {
   if (isDeleting(pod) || ['Succeeded', 'Failed', 'Pending'].includes(textAt(pod, 'status', 'phase') ?? ''))
     return undefined;
@@ -158,7 +158,7 @@ export function refusalOf(moment: ClusterMoment, pod: KubernetesObject): Refusal
   };
 }
 
-/** Gives the pod its time to stop. Pods without a running process are gone at once. */
+/** Starts the pod's graceful termination. An unscheduled pod without finalizers is removed at once. */
 export function deletePod(turn: Turn, namespace: string, name: string): void {
   const cluster = clusterOf(turn);
   const key = `v1 pods ${namespace} ${name}`;

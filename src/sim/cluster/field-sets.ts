@@ -1,6 +1,6 @@
 /**
- * Which fields of an object somebody names, as kube-apiserver keeps them in `managedFields` (sigs.k8s.io/structured-merge-diff): a field is
- * owned at its leaf, a list of containers by the names in it. Lists without known keys belong to one manager as a whole.
+ * Field ownership sets, as kube-apiserver stores them in `managedFields` (sigs.k8s.io/structured-merge-diff). Fields are owned at the leaves,
+ * and list items by key, such as a container's name. A list without known keys is owned as a whole.
  */
 import { isRecord } from '../../base/record.ts';
 import type { Tree } from '../machine/tree.ts';
@@ -25,7 +25,7 @@ const LIST_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   topologySpreadConstraints: [['topologyKey', 'whenUnsatisfiable']],
 };
 
-/** The fields of an object that was sent; its name, kind and place have no owner. */
+/** The fields that a submitted object sets. Its name, kind and namespace have no owner. */
 export function fieldsOf(object: Tree): ReadonlySet<FieldPath> {
   const { apiVersion: _, kind: __, metadata, status: ___, ...rest } = object;
   const named = isRecord(metadata) ? ownMetadata(metadata) : {};
@@ -78,7 +78,7 @@ function isItem(item: unknown, part: string): boolean {
   return itemKey(item, keys) === part;
 }
 
-/** Maps merge, items of keyed lists find each other, everything else is replaced. */
+/** Merges maps recursively and keyed lists by key. All other values are replaced. */
 export function mergeFields(base: unknown, over: unknown, field = ''): unknown {
   if (isRecord(base) && isRecord(over))
     return {
@@ -97,7 +97,7 @@ export function mergeFields(base: unknown, over: unknown, field = ''): unknown {
   return [...merged, ...over.filter((item) => !known.has(itemKey(item, keys)))];
 }
 
-/** Takes a field away, and what is empty without it. */
+/** Removes a field, and any parents that become empty. */
 export function withoutField(object: Tree, field: FieldPath): Tree {
   const left = without(object, partsOf(field));
   return isRecord(left) ? left : {};
@@ -110,7 +110,7 @@ function without(value: unknown, [part, ...rest]: readonly string[]): unknown {
   const left = without(below, rest);
   const isGone = left === undefined || (isRecord(left) && Object.keys(left).length === 0);
   if (Array.isArray(value)) {
-    // An item goes with its key.
+    // Removing a list item's key removes the whole item.
     const items = value.flatMap((item) =>
       isItem(item, part) ? (isGone || !isItem(left, part) ? [] : [left]) : [item],
     );
@@ -132,7 +132,7 @@ export function fieldText(field: FieldPath): string {
     .join('');
 }
 
-/** As `fieldsV1` has them. */
+/** Converts field paths to the `fieldsV1` format. */
 export function toTree(fields: Iterable<FieldPath>): Tree {
   let tree: Tree = {};
   for (const field of fields) tree = graft(tree, partsOf(field));

@@ -1,6 +1,6 @@
 /**
- * Argo CD and Flux in the simulated cluster: half a minute after it was made, what an object of theirs names is synced, unless Flux could not
- * fetch it. Nothing is read from Git.
+ * Simulated Argo CD and Flux. Their objects report as synced 30 seconds after creation, unless Flux cannot fetch the source. Nothing is read
+ * from Git.
  */
 import { numberAt, textAt, treeAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
@@ -37,7 +37,7 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterMoment):
       status: { observedGeneration, lastHandledReconcileAt, conditions: [condition('Ready', 'True', 'in sync')] },
     };
   const ready = condition('Ready', failure === undefined ? 'Unknown' : 'False', failure ?? 'in progress');
-  // Until its first success Flux calls no generation observed.
+  // Flux reports no observed generation until its first success.
   return {
     ...object,
     status: {

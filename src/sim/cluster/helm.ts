@@ -1,4 +1,4 @@
-/** Helm in the simulated cluster: it installs a chart's stand-in, and keeps the records that the real one keeps. */
+/** Simulated Helm. It installs a stand-in for each chart, and stores the same release records as real Helm. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parse, parseAllDocuments } from 'yaml';
 import { listAt, numberAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
@@ -17,7 +17,7 @@ function flag(args: Args, name: string): string | undefined {
   return args.find((word) => word.startsWith(`--${name}=`))?.slice(name.length + 3);
 }
 
-/** What `helm template` and `helm show chart` print. */
+/** The output of `helm template` and `helm show chart`. */
 export function helmOutput(args: Args, values: Tree): string {
   const [verb, release = ''] = args;
   if (verb === 'show') return `version: ${flag(args, 'version') ?? '0.0.0'}\n`;
