@@ -43,7 +43,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
       ...(repo === undefined ? [] : [application({ ...wants, repo })]),
     ],
     secrets: [
-      // The chart would make it by a hook, which only Helm itself runs.
+      // The chart would create this Secret in a hook, which only Helm itself runs.
       { namespace: NAMESPACE, name: 'argocd-redis', labels: {}, text: {}, references: {}, passwords: ['auth'] },
       ...(repo === undefined ? [] : [repositorySecret({ ...wants, repo })]),
       ...pullSecrets.map(pullSecret),
@@ -52,14 +52,14 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
   };
 }
 
-/** Argo CD's own schema knows no fields of a newer Kubernetes: with the server's diff a sync does not stay Unknown for them. */
+/** Argo CD's schema lacks the fields of a newer Kubernetes. Server-side diff keeps them from leaving a sync Unknown. */
 const SERVER_SIDE_DIFF = { 'controller.diff.server.side': 'true' };
 
 function valuesOf({ credentials: { knownHosts } = {} }: ArgoCdWants): Readonly<Record<string, unknown>> {
   return {
     fullnameOverride: 'argocd',
     redisSecretInit: { enabled: false },
-    // Beside the keys of the public hosts, which the chart brings.
+    // `extraHosts` adds to the public host keys that the chart ships.
     configs: { params: SERVER_SIDE_DIFF, ...(knownHosts !== undefined && { ssh: { extraHosts: knownHosts } }) },
   };
 }
@@ -109,7 +109,7 @@ function application({ repo, path = '.', revision = 'HEAD', recurse = false }: W
       syncPolicy: {
         automated: { selfHeal: true },
         syncOptions: ['ServerSideApply=true', 'CreateNamespace=true'],
-        // Without a limit a first sync that cannot work would never be called failed.
+        // Without a retry limit, a broken first sync would never be reported as failed.
         retry: { limit: 5, backoff: { duration: '10s', factor: 2, maxDuration: '3m' } },
       },
     },

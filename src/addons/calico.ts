@@ -1,4 +1,4 @@
-/** Calico by its operator's own manifest, which needs no Helm, with an Installation that Talos takes. */
+/** Installs Calico from its operator's manifest, without Helm, and with an Installation that works on Talos. */
 import type { Manifest } from '../kubernetes/port.ts';
 import type { Cluster, CniWants } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';

@@ -49,7 +49,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
   };
 }
 
-/** Values without which its agent does not start on Talos, as far as values from elsewhere lack them. */
+/** Lists the settings that the Cilium agent needs on Talos and that `values` lacks. */
 export function missingForTalos({ network }: Cluster, values: Fields): readonly string[] {
   const capabilities = fieldsOf(fieldsOf(values['securityContext'])['capabilities'])['ciliumAgent'];
   const cgroup = fieldsOf(values['cgroup']);
@@ -58,7 +58,7 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
   const replaces = String(values['kubeProxyReplacement'] ?? false) === 'true';
   return [
     ...(!isPrivileged && mayLoadModules
-      ? ['`securityContext.capabilities.ciliumAgent` without SYS_MODULE, which Talos gives to nobody']
+      ? ['`securityContext.capabilities.ciliumAgent` without SYS_MODULE, which Talos never grants']
       : []),
     ...(String(fieldsOf(cgroup['autoMount'])['enabled']) === 'false' ? [] : ['`cgroup.autoMount.enabled: false`']),
     ...(cgroup['hostRoot'] === '/sys/fs/cgroup' ? [] : ['`cgroup.hostRoot: /sys/fs/cgroup`']),
@@ -94,14 +94,14 @@ function ciliumValues(
     securityContext: {
       capabilities: { ciliumAgent: capabilities, cleanCiliumState: ['NET_ADMIN', 'SYS_ADMIN', 'SYS_RESOURCE'] },
     },
-    // Talos has it mounted.
+    // Talos already mounts the cgroup file system.
     cgroup: { autoMount: { enabled: false }, hostRoot: '/sys/fs/cgroup' },
     // With eBPF host routing, CoreDNS does not reach the resolver that Talos has on each node.
     ...(!kubeProxy && bpf['masquerade'] === true ? { bpf: { hostLegacyRouting: true } } : {}),
     operator: {
-      // Two of them never run on one node.
+      // Two operator replicas cannot share a node.
       ...(nodes.length === 1 ? { replicas: 1 } : {}),
-      // Where every node has a taint, an operator that tolerates only Kubernetes' own has no place.
+      // If every node is tainted, the operator cannot be scheduled with its default tolerations.
       ...(isTainted && (workers > 0 || scheduleOnControlPlanes) ? { tolerations: [{ operator: 'Exists' }] } : {}),
     },
   };

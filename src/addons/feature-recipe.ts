@@ -131,7 +131,7 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: Places): R
   return { what, nodes, of };
 }
 
-/** What pods have written to /dev/termination-log. */
+/** The messages that the pods wrote to /dev/termination-log. */
 function wordsOf(pods: readonly LiveObject[]): readonly string[] {
   return pods.flatMap((pod) =>
     listOf(map(pod, 'status')['containerStatuses']).flatMap(
@@ -153,7 +153,7 @@ function partsOf(
   };
 }
 
-/** The next one of its group that is tried as well. */
+/** The node `steps` positions after `node`, among the tested members of its group. */
 function nodeAfter(
   node: string,
   steps: number,

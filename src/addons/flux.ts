@@ -1,4 +1,4 @@
-/** Flux by its published manifest, with the first GitRepository and Kustomization, under the names that `flux bootstrap` gives them. */
+/** Installs Flux from its published manifest, with a first GitRepository and Kustomization named as by `flux bootstrap`. */
 import { isAtLeastMinor } from '../catalog/version.ts';
 import type { Manifest } from '../kubernetes/port.ts';
 import { FLUX_OLDEST_KUBERNETES, type FluxWants } from '../spec/gitops.ts';
@@ -54,7 +54,7 @@ function sync({
       spec: {
         interval: '10m0s',
         path: path.startsWith('./') ? path : `./${path}`,
-        // Nothing that runs is removed by a first sync.
+        // The first sync must not remove anything.
         prune: false,
         sourceRef: { kind: 'GitRepository', name: NAMESPACE },
         ...(ageKey === undefined ? {} : { decryption }),

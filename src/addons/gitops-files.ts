@@ -1,4 +1,4 @@
-/** The GitOps tool of the cluster file as files, for those who install it themselves. Secrets are named, never written. */
+/** Exports the GitOps tool as files for manual installation. Secrets are referenced, never written. */
 import { kubernetesYaml } from '../kubernetes/yaml.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { isPath } from '../spec/chart-mirror.ts';
@@ -10,29 +10,29 @@ export interface AddonFile {
   readonly text: string;
 }
 
-/** `placeOf` turns the place of a manifest into one that holds in the folder of the script. */
+/** `placeOf` rewrites a manifest's location so that it is valid from the script's folder. */
 export function addonFiles(
   { source, version, latest = '', objects, secrets = [], title }: Recipe,
   placeOf: (place: string) => string,
 ): readonly AddonFile[] {
   const pinned = version ?? latest;
   const yaml = (documents: readonly unknown[]): string => documents.map(kubernetesYaml).join('---\n');
-  // Custom objects need the kinds that the tool itself brings.
+  // Custom resources need the CRDs that the tool installs.
   const before = objects.filter(({ kind }) => kind === 'Namespace');
   const after = objects.filter(({ kind }) => kind !== 'Namespace');
   const changes = source.kind === 'files' ? (source.changes ?? []) : [];
-  // Manifests without a namespace of their own go into the one that is made for them.
+  // Manifests without a namespace go into the newly created one.
   const inNamespace = before.length === 0 ? '' : ` --namespace ${source.namespace}`;
   const install =
     source.kind === 'chart'
       ? `helm upgrade --install ${source.release} ${chartArguments(source, pinned, placeOf)} --namespace ${source.namespace} --values values.yaml`
       : `kubectl apply --server-side${inNamespace} -f ${source.places.map((place) => shellWord(placeOf(place.replaceAll('VERSION', pinned)))).join(' -f ')}`;
   const steps = [
-    // It is called from any folder, and stops before the first change when a secret is missing.
+    // The script runs from any folder, and stops before the first change if a secret is missing.
     'cd "$(dirname "$0")"',
     ...secrets.flatMap((secret) => Object.keys(secret.references).map((key) => `: "\${${variableOf(secret, key)}:?}"`)),
     ...(before.length === 0 ? [] : ['kubectl apply --server-side -f namespace.yaml']),
-    // As another manager, so that the manifests do not take them away again.
+    // Use a separate field manager, so that applying the manifests does not remove these settings.
     ...(changes.length === 0
       ? []
       : [`kubectl apply --server-side --field-manager ichor${inNamespace} -f settings.yaml`]),
@@ -48,8 +48,8 @@ export function addonFiles(
     ...(source.kind === 'chart'
       ? [{ name: 'values.yaml', use: 'values of the chart', text: kubernetesYaml(source.values) }]
       : []),
-    ...(before.length === 0 ? [] : [{ name: 'namespace.yaml', use: 'where it runs', text: yaml(before) }]),
-    ...(changes.length === 0 ? [] : [{ name: 'settings.yaml', use: 'what it needs beyond that', text: yaml(changes) }]),
+    ...(before.length === 0 ? [] : [{ name: 'namespace.yaml', use: 'the namespace', text: yaml(before) }]),
+    ...(changes.length === 0 ? [] : [{ name: 'settings.yaml', use: 'additional settings', text: yaml(changes) }]),
     ...(after.length === 0 ? [] : [{ name: 'sync.yaml', use: 'the repository that it follows', text: yaml(after) }]),
   ];
 }
@@ -64,7 +64,7 @@ function chartArguments(
   return [chart, ...from, '--version', version].map((word) => shellWord(word)).join(' ');
 }
 
-/** Secrets come from variables of the shell. A second run works, too: it takes new values over, and keeps passwords that the first one made. */
+/** Secret values come from shell variables. A rerun applies new values and keeps generated passwords. */
 function secretCommand(secret: SecretRecipe): string {
   const { namespace, name, labels, text, references, registry, passwords } = secret;
   const flag = registry === undefined ? '--from-literal=' : '--docker-';

@@ -1,4 +1,4 @@
-/** Changes an add-on as little as it takes: Helm runs only if the release differs, and a new token downloads no manifest. */
+/** Applies the smallest change that an add-on needs: Helm runs only if the release differs, and a new token downloads no manifest. */
 import { IchorError } from '../base/errors.ts';
 import { optional } from '../base/record.ts';
 import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
@@ -20,13 +20,12 @@ import { secretManifest, secretToApply } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
 
 export interface InstallOrder {
-  /** The digest of the recipe. */
   readonly recipeDigest: string;
   /** Other people's edits may be undone. */
   readonly overwrites: boolean;
   /** Objects of other owners may be taken. */
   readonly adopts: boolean;
-  /** The add-on is repaired, and does not follow the recipe. */
+  /** Repair the add-on as installed, ignoring changes to the recipe. */
   readonly onlyRepairs: boolean;
 }
 

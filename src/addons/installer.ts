@@ -33,7 +33,7 @@ export interface AddonCall {
   report(message: string): void;
 }
 
-/** A plan does not wait longer for a repository. */
+/** How long a plan waits for a repository. */
 const PREVIEW_MS = 30_000;
 
 export class AddonInstaller {
@@ -104,7 +104,7 @@ export class AddonInstaller {
     return outcome;
   }
 
-  /** As `kubectl rollout restart` does it, so each workload follows its own update strategy. */
+  /** Restarts like `kubectl rollout restart`, so each workload follows its own update strategy. */
   async restart(recipe: Recipe, call: AddonCall): Promise<void> {
     const {
       session: { objects: server },
@@ -135,7 +135,7 @@ export class AddonInstaller {
     });
   }
 
-  /** Keeps only the restarts that are due, and has a GitOps tool try new credentials. */
+  /** Trims the baseline to workloads that still need a restart, and makes the GitOps tool try new credentials. */
   async #finish(recipe: Recipe, before: LiveAddon, call: AddonCall): Promise<void> {
     const {
       session: { objects: server },
@@ -187,7 +187,7 @@ export class AddonInstaller {
     return rendered;
   }
 
-  /** Ends the Helm pod of a killed run, and returns the Helm of this computer with the pod as its fallback. */
+  /** Removes any Helm pod left by a killed run. Returns a Helm that runs locally and falls back to a pod. */
   async #begin(call: AddonCall): Promise<HelmRun> {
     await this.#inTurn(() => removeHelmPod(call.session.objects, call.signal));
     const inPod = createPodHelm({

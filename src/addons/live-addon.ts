@@ -13,7 +13,7 @@ import { isIchorsRevision, isImitated, releaseOutline, storageOf } from './helm/
 import { hasUnversionedManifests, type Recipe } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
-  /** The manifest as it was last applied, where that is on record. */
+  /** The last applied manifest, if recorded. */
   readonly applied: Manifest | undefined;
 }
 
@@ -159,7 +159,7 @@ function findOtherOwner(
   return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
 }
 
-/** Argo CD and kustomize leave an earlier Helm record behind, so the workloads tell their version. */
+/** Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
 function runningVersion(
   { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'version'>,
   core: readonly LiveObject[],

@@ -37,7 +37,7 @@ export interface ObserveTools {
   readonly signal: AbortSignal;
 }
 
-/** Undefined where Ichor has never installed the add-on. */
+/** Undefined if Ichor has never installed the add-on. */
 export async function observeAddon(
   addon: LiveAddon,
   recipe: Recipe | undefined,
@@ -49,7 +49,7 @@ export async function observeAddon(
   const live = objects.flatMap((object) => object.live ?? []);
   const extras = await compareExtras(addon, recipe, tools);
   const edits = [...objects.flatMap((object) => editOf(addon, object, recipe)), ...extras.edits];
-  // A restart would spread an edit that the file does not have.
+  // A restart would roll out a manual edit that is not in the cluster file.
   const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
   const handedOver = handedOverOf(addon);
   const details = {
@@ -119,7 +119,7 @@ function keptObjects({ otherOwner, released, plain }: LiveAddon, recipe: Recipe 
   return plain.filter(({ reference }) => keys.has(objectKey(reference)));
 }
 
-/** The objects that Ichor goes on to apply under another owner. Only a GitOps tool has any. */
+/** The objects that Ichor still applies when the add-on has another owner. Only the GitOps add-on has any. */
 export function extraObjects({ name, objects }: Recipe): Recipe['objects'] {
   return name === 'gitops' ? objects : [];
 }
@@ -190,7 +190,7 @@ export function readersOf({ released, plain }: LiveAddon): readonly ConfigReader
   return configReaders([...released, ...plain].flatMap(({ live }) => live ?? []));
 }
 
-/** The workloads whose pods do not run the present config. Another owner restarts its own. */
+/** The workloads whose pods run an outdated config. Empty if the add-on has another owner, which handles restarts. */
 export async function staleReaders(
   addon: LiveAddon,
   { server, digest, signal }: ObserveTools,
@@ -205,7 +205,7 @@ export async function staleReaders(
   return stale;
 }
 
-/** In the order of their installation; Flux' sources before what is made of them, which only says that its source is missing. */
+/** Sorts in install order. Flux sources come first, since their dependents only report that the source is missing. */
 function rankOf(object: ObjectReference): number {
   return STAGES.indexOf(stageOf(object)) - (object.apiVersion.startsWith('source.toolkit.fluxcd.io/') ? 0.5 : 0);
 }

@@ -11,7 +11,7 @@ import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 
 const IMMUTABLE = /immutable|are forbidden|cannot change|may not change/;
 
-/** Asks the API server by dry runs. Their other failures prove nothing: a CRD may be about to change. */
+/** Finds changes to immutable fields by server-side dry runs. Other errors are ignored, since a CRD may be about to change. */
 export async function immutableChanges(
   server: ObjectServer,
   wanted: readonly AddonObject[],
@@ -39,14 +39,15 @@ export async function immutableChanges(
 
 export function immutableText({ object, field }: ImmutableChange): { readonly message: string; readonly hint: string } {
   const namespace = object.namespace === undefined ? '' : ` -n ${object.namespace}`;
-  const cost = object.kind === 'StorageClass' ? 'Existing volumes stay as they are.' : 'Its pods or data go with it.';
+  const cost =
+    object.kind === 'StorageClass' ? 'Existing volumes stay as they are.' : 'That also deletes its pods or data.';
   return {
     message: `the change needs another value for ${field} of ${objectText(object)}, which is immutable`,
     hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which creates it again. ${cost}`,
   };
 }
 
-/** The edits that the new revision would undo. One that the file now has too is no obstacle. */
+/** The manual edits that the new revision would undo. Edits that now match the cluster file do not count. */
 export function lostEdits(addon: LiveAddon, { applied, live, reference }: AddonObject): readonly FieldConflict[] {
   if (applied === undefined || live === undefined) return [];
   const before = addon.released.find((object) => objectKey(object.reference) === objectKey(reference))?.applied;

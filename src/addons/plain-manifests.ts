@@ -29,7 +29,7 @@ export async function readPlainManifests(
   return placed(own, namespace, session.objects, signal);
 }
 
-/** As kustomize's `namespace` does it: the Namespace itself, the objects in it, and the accounts that bindings name. */
+/** Changes the namespace as kustomize does: on the Namespace itself, its objects, and the subjects of bindings. */
 function moved(object: Manifest, from: string, to: string): Manifest {
   const { kind, metadata, subjects } = object;
   if (kind === 'Namespace') return metadata.name === from ? { ...object, metadata: { ...metadata, name: to } } : object;
@@ -56,7 +56,7 @@ function metadataOf({ metadata }: Manifest, change: Manifest): Manifest['metadat
   };
 }
 
-/** Objects of kinds with namespaces get one; those of the whole cluster must have none. */
+/** Gives namespaced objects a default namespace, and strips the namespace from cluster-scoped ones. */
 async function placed(
   objects: readonly Manifest[],
   namespace: string,
@@ -82,7 +82,7 @@ async function placed(
   );
 }
 
-/** `cilium.io/CiliumNode` and whether it belongs to a namespace. */
+/** The kind that a CRD defines, such as `cilium.io/CiliumNode`, and whether it is namespaced. */
 function definedKind({ kind, spec }: Manifest): readonly [string, boolean] | undefined {
   if (kind !== 'CustomResourceDefinition' || !isRecord(spec) || !isRecord(spec['names'])) return undefined;
   return [`${String(spec['group'])}/${String(spec['names']['kind'])}`, spec['scope'] === 'Namespaced'];

@@ -1,4 +1,4 @@
-/** Images of the short-lived pods that Ichor runs in the cluster, pinned by digest. The file may name others, of a mirror. */
+/** Images of Ichor's short-lived pods, pinned by digest. The cluster file may override them, for example with a mirror. */
 import type { Cluster } from '../spec/model.ts';
 
 const DEFAULTS = {

@@ -19,31 +19,31 @@ export interface Recipe {
   /** What the cluster file itself says, without Ichor's defaults. */
   readonly written?: { readonly version?: string; readonly values?: Fields };
   readonly source: ChartSource | FileSource;
-  /** In place of `source`, where that depends on the version. It is not part of the digest: a new Ichor alone restarts nothing by it. */
+  /** Replaces `source` if the source depends on the version. Excluded from the digest, so that upgrading Ichor restarts nothing. */
   readonly sourceFor?: (version: string) => ChartSource;
-  /** Kinds without which the chart leaves something out, as `group/version/Kind`, each with the warning for a cluster that lacks it. */
+  /** Optional kinds that the chart uses, as `group/version/Kind`, each with the warning shown if the cluster lacks it. */
   readonly usesKinds?: Readonly<Record<string, string>>;
-  /** The field manager of its own operator, which writes defaults into Ichor's objects. */
+  /** The field manager of the add-on's operator, which writes defaults into Ichor's objects. */
   readonly defaultedBy?: string;
   /** Digests of the files of `source` that are beside the cluster file. */
   readonly contents?: readonly string[];
   /** Objects that Ichor adds by itself. */
   readonly objects: readonly Manifest[];
   readonly secrets?: readonly SecretRecipe[];
-  /** The next steps for the user, once it runs. */
+  /** The next steps for the user, once the add-on runs. */
   readonly next?: string;
   readonly proof?: RecipeProof;
-  /** Objects that the cluster has already are not changed, and none belongs to Ichor afterwards. */
+  /** Only create missing objects. Ichor owns none of them afterwards. */
   readonly onlyMissing?: true;
-  /** It comes as soon as the first API server answers, and is tried once pods have a network. */
+  /** Install as soon as the first API server answers, and test once pods have a network. */
   readonly needsNoNetwork?: true;
 }
 
 /** How a test shows that the add-on works. */
 export interface RecipeProof {
-  /** As a statement: `pods reach one another over TCP`. */
+  /** The statement that the test proves: `pods reach one another over TCP`. */
   readonly what: string;
-  /** Where it is tried; absent: on every node that is Ready. */
+  /** The nodes to test. Default: every Ready node. */
   readonly nodes?: readonly string[];
   of(nodes: readonly string[]): Proof;
 }
@@ -57,9 +57,9 @@ export interface SecretRecipe extends Pick<FeatureSecretObject, 'fromEnvironment
   readonly references: Readonly<Record<string, SecretReference>>;
   /** Makes it an image pull secret for this registry, out of its keys `username` and `password`. */
   readonly registry?: string;
-  /** Keys whose values are made once, and then stay. */
+  /** Keys whose values are generated once and then kept. */
   readonly passwords: readonly string[];
-  /** As the cluster file has them: references to secrets may stand anywhere in them. Maps and lists become JSON. */
+  /** Values as written in the cluster file, with secret references at any depth. Maps and lists become JSON. */
   readonly data?: Fields;
   /** The cluster file: paths of references in `data` are relative to its folder. */
   readonly file?: string;
@@ -72,18 +72,18 @@ export interface ChartSource {
   readonly repository?: string;
   readonly release: string;
   readonly namespace: string;
-  /** Where Helm's own Secret of the release is; default: in `namespace`. */
+  /** The namespace of Helm's release Secret. Default: `namespace`. */
   readonly storage?: string;
   readonly values: Readonly<Record<string, unknown>>;
 }
 
 export interface FileSource {
   readonly kind: 'files';
-  /** Paths and addresses; `VERSION` in them is replaced by the version. */
+  /** Paths or URLs. `VERSION` in them is replaced by the version. */
   readonly places: readonly string[];
-  /** For objects that name none. */
+  /** The default for objects without a namespace. */
   readonly namespace: string;
-  /** A namespace that the files name: what they put there goes into `namespace`. */
+  /** Objects that the files put in this namespace are moved to `namespace`. */
   readonly movedFrom?: string;
   /** Additional fields for objects in the files, found by kind and name; maps merge. */
   readonly changes?: readonly Manifest[];

@@ -31,7 +31,7 @@ export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = [
   return recipes.map((recipe) => withContents(recipe, cluster));
 }
 
-/** Sealing keys and tokens of the cluster before: what GitOps brings needs them. */
+/** Restores the previous cluster's sealing keys and tokens, which workloads installed by GitOps need. */
 function keptSecrets({ keep, addonFiles = {} }: Cluster): readonly Recipe[] {
   if (keep === undefined || addonFiles[keep.file] === undefined) return [];
   const source = { kind: 'files' as const, places: [keep.file], namespace: 'default' };
@@ -72,17 +72,17 @@ function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
   };
 }
 
-/** The same add-on as the GitOps repository holds it, and with nothing that Ichor would add. */
+/** The add-on as declared in the GitOps repository, without Ichor's additions. */
 export function heldRecipe({ name, product, title }: Recipe, { version, source }: HeldChart): Recipe {
   return { name, product, title, ...(version === undefined ? {} : { version }), source, objects: [] };
 }
 
-/** Everything that an add-on depends on; a change of it is an upgrade. A version that the file does not pin is left out. */
+/** Serialises the add-on's inputs; any change to them is an upgrade. An unpinned version is left out. */
 export function recipeText({ product, version, source, contents, objects, secrets }: Recipe): string {
   return JSON.stringify({ product, version, source, contents, objects, secrets });
 }
 
-/** By the name of each add-on. */
+/** The digests, keyed by add-on name. */
 export function recipeDigests(
   cluster: Cluster,
   digest: (text: string) => string,

@@ -1,4 +1,4 @@
-/** Decides which installations of a running cluster a new cluster gets again from the cluster file. */
+/** Decides which installations of a running cluster would be reinstalled from the cluster file after a rebuild. */
 import { posix } from 'node:path';
 import { installationName, type Installation } from '../kubernetes/installations.ts';
 import { gitOpsOf } from '../spec/gitops.ts';
@@ -15,7 +15,7 @@ const WORKLOADS: Readonly<Record<string, RegExp>> = {
   argocd: /argo-?cd-((application|applicationset|notifications)-controller|(dex-|repo-)?server|redis.*)$/,
 };
 
-/** Names what neither Talos' `manifests`, an add-on of the file nor its Git repository installs again. */
+/** Lists the installations that are not reinstalled by Talos' `manifests`, an add-on, or the Git repository. */
 export function notReinstalled(
   cluster: Cluster,
   manifests: readonly string[],
@@ -51,7 +51,7 @@ function isOfTalos({ object, owner }: Installation, { network }: Cluster, manife
     ...(network.cni.kind === 'flannel' ? ['kube-flannel'] : []),
   ];
   if (owner.kind !== 'helm' && namespace === 'kube-system' && builtIn.includes(name)) return true;
-  // The content behind a URL is unknown, so the mark of Talos decides.
+  // The content behind a URL is unknown, so rely on Talos' ownership mark.
   const hasUrls = network.cni.kind === 'custom' || manifests.some((text) => /^https?:\/\//.test(text));
   const named = new RegExp(`\\bname"?: *["']?${name}(?![\\w.-])`);
   return (

@@ -7,14 +7,14 @@ import { isIchorsRevision } from './helm/records.ts';
 import type { LiveAddon } from './live-addon.ts';
 import { hasUnversionedManifests, type Recipe } from './recipe.ts';
 
-/** A version that the file does not name stays as it runs. */
+/** Keeps the running version unless the cluster file pins one. */
 export function wantedVersion(recipe: Recipe, running: string | undefined): string | undefined {
   const { version, latest, source } = recipe;
   if (hasUnversionedManifests(recipe)) return undefined;
   return source.kind === 'chart' && isLocalChart(source) ? undefined : (version ?? running ?? latest);
 }
 
-/** False where either is unknown, or is a range. */
+/** False if either version is unknown or a range. */
 export function isOtherVersion(one = '', other = ''): boolean {
   const areExact = [one, other].every((version) => tryParseVersion(version) !== undefined);
   return areExact && one.replace(/^v/, '') !== other.replace(/^v/, '');
@@ -30,14 +30,14 @@ export function chartOrder(recipe: Recipe, { release, version: running }: LiveAd
   return { ...source, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
 }
 
-/** The reasons to run Helm that the release itself shows, apart from its version. */
+/** Differences between the release and the recipe that require a Helm run, apart from the version. */
 export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly string[] {
   const { release, latest } = addon;
   const order = chartOrder(recipe, addon);
   if (order === undefined || recipe.source.kind !== 'chart') return [];
   if (release?.name !== order.release || latest === undefined) return [`create the Helm release ${order.release}`];
   const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));
-  // What `sourceFor` adds is no reason for an upgrade by itself.
+  // Values added by `sourceFor` do not trigger an upgrade by themselves.
   const usual = changedValues(release.values, recipe.source.values);
   const values = changedValues(release.values, order.values);
   return [

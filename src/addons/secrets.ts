@@ -11,7 +11,7 @@ import type { AddonSources } from './sources.ts';
 type Resolve = (reference: SecretReference) => Promise<string>;
 
 interface Content {
-  /** In base64. */
+  /** Base64-encoded values. */
   readonly data: Readonly<Record<string, string>>;
   /** The keys whose values could not be read. */
   readonly unread: ReadonlyMap<string, IchorError>;
@@ -33,7 +33,7 @@ export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSourc
   });
 }
 
-/** A value that is unavailable here stays as the cluster has it. So does a generated password, which running programs have read. */
+/** Keeps the cluster's value for a secret that is unavailable here, and for generated passwords, which running programs already use. */
 export async function secretToApply(
   secret: SecretRecipe,
   live: LiveObject | undefined,

@@ -6,15 +6,15 @@ import type { Helm } from './helm/port.ts';
 
 export interface AddonSources {
   readonly helm: Helm;
-  /** The image of the pod that runs Helm where this computer has none. */
+  /** The image of the pod that runs Helm if it is not installed locally. */
   readonly helmImage: string;
-  /** A path, relative to the cluster file, or an address. */
+  /** Reads a URL, or a path relative to the cluster file. */
   readFile(place: string, signal: AbortSignal): Promise<string>;
   /** The value of a reference to a secret. */
   secret(reference: SecretReference): Promise<string>;
   /** The user's environment variables; absent in a simulation. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** A new one each time. */
+  /** Generates a new password on each call. */
   password(): string;
   /** The text files of a GitOps repository; undefined where nothing is fetched. */
   readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;

@@ -6,7 +6,7 @@ import type { LiveObject, ObjectServer } from '../kubernetes/port.ts';
 
 const FLUX_REQUEST = 'reconcile.fluxcd.io/requestedAt';
 const ARGO_REQUEST = 'argocd.argoproj.io/refresh';
-/** A source comes before what is made from it. */
+/** Sources come before the objects that depend on them. */
 const KINDS = ['GitRepository', 'Kustomization', 'Application'];
 const PATIENCE_MS = 60_000;
 

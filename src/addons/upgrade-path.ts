@@ -1,4 +1,4 @@
-/** What the add-ons' own projects demand of an upgrade. */
+/** Upgrade restrictions set by the add-ons' upstream projects. */
 import { compareVersions, parseVersion } from '../catalog/version.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 import type { Recipe } from './recipe.ts';
@@ -19,7 +19,7 @@ export function disruptsPods({ name }: Recipe): boolean {
   return NETWORK_AND_STORAGE.has(name);
 }
 
-/** Undefined where the version stays, or where another chart replaces the running one. */
+/** Undefined if the version is unchanged, or if another chart replaces the running one. */
 export function versionChange(
   recipe: Recipe,
   { version: from, release, preview }: RunningAddon,
@@ -47,7 +47,7 @@ export function skippedMinor(product: string, change: VersionChange): string | u
   return skips ? `${from.major}.${from.minor + Math.sign(distance)}` : undefined;
 }
 
-/** The hint of an update that fails. */
+/** The rollback hint for a failed update. */
 export function wayBackText({ name, release }: RunningAddon, change: VersionChange | undefined): string {
   if (name === 'longhorn' && change !== undefined)
     return `Longhorn can return to ${change.from} only while no manager of ${change.to} has started: set \`version\` back and run \`ichor apply\`.`;

@@ -1,7 +1,4 @@
-/**
- * Asks the Kubernetes API. If it does not answer, a condition of its own reports why; a request that fails is a failed verdict with its
- * reason.
- */
+/** Runs a check against the Kubernetes API. A failed request gives a failed verdict; an unreachable API is reported by its own condition. */
 import { messageOf } from '../base/errors.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { failed, notAsked, type HealthInput, type Verdict } from './check.ts';

@@ -1,4 +1,4 @@
-/** The parts of a health condition: a name, its stage, and a look at the running cluster. */
+/** Types and verdict helpers for health checks against the running cluster. */
 import type { BalancerLook } from '../kubernetes/balancer-look.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import type { WantedImage } from '../images/drift.ts';
@@ -13,15 +13,15 @@ export interface HealthInput {
   readonly kubernetes:
     | { readonly kind: 'open'; readonly session: KubernetesSession }
     | { readonly kind: 'closed'; readonly why: string };
-  /** To the address that clients use, which may be a VIP or a load balancer; the caller closes it. */
+  /** Opens a session to the client endpoint, which may be a VIP or a load balancer. The caller closes the session. */
   readonly openEndpoint?: () => KubernetesSession;
-  /** Why the API server at a control plane's address is not ready; undefined when it is, and when no answer gets here. */
+  /** Why the API server at this address is not ready. Undefined if it is ready, or unreachable from here. */
   readonly whyApiServerIsDown?: (address: string) => Promise<string | undefined>;
-  /** The backends of a load balancer in front of the API, by the addresses of the nodes. */
+  /** Finds the backends of the API load balancer, given the node addresses. */
   readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerLook | undefined>;
-  /** The image that each node should run, by its name. */
+  /** The desired image, keyed by node name. */
   readonly images: ReadonlyMap<string, WantedImage>;
-  /** Parts are checked even if something before them fails: for a look that nothing waits for. */
+  /** Check the `parts` stage even if an earlier stage fails. Meant for one-off checks that no run waits on. */
   readonly isThorough?: boolean;
   readonly signal: AbortSignal;
 }
@@ -51,7 +51,7 @@ export function failed(message: string, evidence: readonly string[] = []): Verdi
   return { state: 'failed', message, evidence };
 }
 
-/** It stays this way until a person acts: nothing else has to wait for it. */
+/** A failure that lasts until a person acts, so waiting is pointless. */
 export function failedForGood(message: string, evidence: readonly string[] = []): Verdict {
   return { state: 'failed', message, evidence, isLasting: true };
 }
@@ -62,12 +62,12 @@ export function skipped(message: string): Verdict {
 
 const AFTER = 'comes after: ';
 
-/** It depends on another condition that is not met. */
+/** The verdict of a check that was not run because the condition `basis` is not met. */
 export function notAsked(basis: string): Verdict {
   return { state: 'running', message: `${AFTER}${basis}`, evidence: [] };
 }
 
-/** Not even on a part of the nodes. */
+/** True if the check ran on no node at all. */
 export function isNotAsked({ state, message }: Verdict): boolean {
   return state === 'running' && (message.startsWith(AFTER) || message.startsWith('0 of '));
 }

@@ -1,14 +1,11 @@
 /** A named health condition and its state: what `status` and the end of every run print (Talos' `pkg/conditions`). */
 
-/**
- * The order in which a cluster can come up: nothing of a later stage can hold while an earlier one fails. `parts`: what
- * images, hardware and features promise.
- */
+/** The stages of cluster start-up, in order; each needs the earlier ones. `parts` covers images, hardware and features. */
 export type ConditionStage = 'talos-api' | 'kubernetes-api' | 'ready' | 'parts';
 
 /**
- * `running`: being checked. `waiting`: not so, for a reason outside Ichor that is no failure (no CNI yet, a Node that was edited).
- * `skipped`: does not apply here. `failed`: checked and not so. A check that could not be made is `failed` with the reason, never passed.
+ * `running`: being checked. `waiting`: not met, for a harmless reason outside Ichor (no CNI yet, an edited Node). `skipped`: does not apply.
+ * `failed`: not met. A check that could not run is `failed` with the reason, never passed.
  */
 export type ConditionState = 'running' | 'succeeded' | 'skipped' | 'waiting' | 'failed';
 
@@ -18,13 +15,13 @@ export interface Condition {
   readonly title: string;
   readonly stage: ConditionStage;
   readonly state: ConditionState;
-  /** One sentence: what was seen, or why it is not so. */
+  /** One sentence: what was observed, or why the condition is not met. */
   readonly message: string;
-  /** Per node, what it was judged by. */
+  /** The observations behind the verdict, per node. */
   readonly evidence: readonly string[];
-  /** What to do about it, where that is known. */
+  /** The suggested fix, if known. */
   readonly hint?: string;
-  /** Of a failure that no waiting heals. */
+  /** True if the failure is permanent. */
   readonly isLasting?: true;
   /** Present if the check has called an address as a client, and failed. */
   readonly failure?: ClientFailure;

@@ -1,4 +1,4 @@
-/** From evidence to causes: every rule looks, consequences are folded under what explains them, and the causes are ranked. Pure. */
+/** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
 import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Sighting } from './rule.ts';
@@ -13,7 +13,7 @@ export interface Fault {
   /** Empty for a fault of the whole cluster. */
   readonly nodes: readonly string[];
   readonly message: string;
-  /** The check or certificate that it is about. */
+  /** The affected check or certificate. */
   readonly subject?: string;
 }
 
@@ -21,9 +21,9 @@ export interface Cause extends Fault {
   readonly severity: Severity;
   /** One sentence with the nodes and the main evidence. */
   readonly summary: string;
-  /** Absent if it is advisory. */
+  /** Absent if the cause is advisory. */
   readonly fails?: Fails;
-  /** True if it often ends within seconds. */
+  /** True if the fault often clears within seconds. */
   readonly mayPass?: true;
   readonly why: string;
   readonly evidence: readonly string[];
@@ -37,7 +37,7 @@ interface Found extends Sighting {
 
 const MOST_EVIDENCE = 6;
 
-/** Errors first, and among them what is needed earliest in a boot. */
+/** Returns errors before warnings, each in boot order. */
 export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
   const { sources = UNLISTED_SOURCES } = evidence;
   const read = new Set<string>(sources);
@@ -55,7 +55,7 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
     const known = roots.get(one);
     if (known !== undefined) return known;
     const candidates = found.filter((other) => other.rule.part !== one.rule.part && explains(other, one)).map(rootOf);
-    // A transition explains only what is normal in it, not all that could follow from that.
+    // A transition explains only the faults that are normal during it, not their further consequences.
     const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
     roots.set(one, root);
     return root;
@@ -72,7 +72,7 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
     .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
 }
 
-/** The rules that know an error message, or the rule of that id. */
+/** The rules that match an error message or rule id. */
 export function explain(text: string, rules: readonly Rule[] = RULES): readonly Rule[] {
   const matching = rules.filter((rule) => rule.id === text.trim() || matcherOf(rule)(text));
   return matching.toSorted((left, right) => Number(isFallback(left)) - Number(isFallback(right)));
@@ -117,7 +117,7 @@ function isError({ severity, rule }: Found): boolean {
   return (severity ?? rule.severity) !== 'warning';
 }
 
-/** A mere risk explains nothing. */
+/** A warning never explains another fault. */
 function explains(cause: Found, effect: Found): boolean {
   if (!isError(cause) || effect.rule.follows?.includes(cause.rule.part) !== true) return false;
   if (cause.rule.part === effect.rule.part && isFallback(cause.rule)) return false;
@@ -131,7 +131,7 @@ function touches(cause: Found, effect: Found): boolean {
 
 type Group = readonly [Found, ...Found[]];
 
-/** The same fault on several nodes is one. */
+/** Groups identical faults across nodes. */
 function grouped(found: readonly Found[]): readonly Group[] {
   const groups = new Map<string, Group>();
   for (const one of found) {

@@ -1,9 +1,9 @@
-/** Asks one question of many nodes side by side; a node that does not answer leaves the condition open: it has a condition of its own. */
+/** Runs a check on many nodes in parallel. An unreachable node leaves the result undecided; a separate condition reports that node. */
 import { messageOf } from '../base/errors.ts';
 import type { HealthInput, HealthNode, OpenNode, Verdict } from './check.ts';
 import { partVerdict, type NodeAnswer } from './part-verdict.ts';
 
-/** Undefined when the node is as it should be, else what is wrong with it. */
+/** Returns the node's problem, or undefined if there is none. */
 export type Question = (node: OpenNode) => Promise<string | undefined>;
 
 export async function everyNode(
@@ -21,7 +21,7 @@ export async function everyNode(
 
 export type { NodeAnswer };
 
-/** In the order of the nodes. */
+/** Returns the answers in node order. */
 export function askEach<T>(
   input: HealthInput,
   nodes: readonly HealthNode[],

@@ -1,4 +1,4 @@
-/** What was read about a cluster, as plain JSON. Rules read nothing else, so a report can be diagnosed anywhere. */
+/** The data gathered about a cluster, as plain JSON. Rules read nothing else, so a report can be diagnosed anywhere. */
 import type { Condition } from './condition.ts';
 import type { NodeProblem } from '../observe/symptoms/problem.ts';
 import type { KubernetesNode, Workload } from '../kubernetes/port.ts';
@@ -25,11 +25,11 @@ export interface Evidence {
   readonly sources?: readonly Source[];
   /** The run that changes the cluster now. */
   readonly run?: ActiveRun | undefined;
-  /** What runs have begun in the cluster and not finished, as clauses. */
+  /** Unfinished work of earlier runs, as clauses. */
   readonly leftovers?: readonly string[];
   /** When `ichor apply` would upgrade Kubernetes. Absent if it would not. */
   readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
-  /** Only where the file has `backup`. */
+  /** Present only if the cluster file has `backup`. */
   readonly backups?: BackupEvidence | undefined;
   readonly certificates?: readonly Expiry[];
   readonly nodes: readonly NodeEvidence[];
@@ -44,25 +44,25 @@ export interface Evidence {
     | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
     | undefined;
   readonly probe?: readonly ProbeResult[];
-  /** Those of `ichor plan`, and of this computer's talosconfig. */
+  /** Findings of `ichor plan`, and about the local talosconfig. */
   readonly findings: readonly Finding[];
-  /** Those of `ichor status`. */
+  /** The conditions that `ichor status` shows. */
   readonly conditions: readonly Condition[];
-  /** What could not be read, with the reason. */
+  /** Failed reads, each with its reason. */
   readonly unread: readonly string[];
 }
 
 /** A run of any process or computer that changes the cluster now. */
 export interface ActiveRun {
-  /** Its command, and where known its process and computer. */
+  /** The run's command, and its process and computer if known. */
   readonly holder: string;
-  /** The nodes that it disrupts; `any` if it is not known which. */
+  /** The nodes that the run disrupts; `any` if unknown. */
   readonly nodes: readonly string[] | 'any';
 }
 
 export interface BackupEvidence {
   readonly maxAgeMs?: number | undefined;
-  /** True if the CronJob talos-backup is to deliver them. */
+  /** True if the talos-backup CronJob should create the backups. */
   readonly hasJob: boolean;
   /** Newest first. */
   readonly listed: Fact<readonly ListedBackup[]>;
@@ -72,7 +72,7 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   readonly name: string;
   readonly isControlPlane: boolean;
   readonly isContainer: boolean;
-  /** What the file says. */
+  /** The desired state from the cluster file. */
   readonly wanted: {
     readonly talos: string;
     readonly kubernetes?: string;
@@ -83,22 +83,22 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;
-  /** Why basic facts of a node that answers are missing, as clauses. */
+  /** Clauses that explain why a reachable node's basic facts are missing. */
   readonly unreported?: readonly string[];
-  /** Present if its BMC or plug controls another machine. */
+  /** Present if the node's BMC or plug controls another machine. */
   readonly miswired?: string | undefined;
   /** Present if the machine contradicts the file. */
   readonly conflict?: Conflict | undefined;
 }
 
-/** Read over the Talos API alone. Each is absent where the node did not give it. */
+/** Data read over the Talos API. A field is absent if the node did not provide it. */
 export interface NodeReadings {
   readonly problems: readonly NodeProblem[];
-  /** The node's clock, by the newest line of its log. */
+  /** The node's time, taken from its newest log line. */
   readonly now: number;
-  /** By source: `kernel`, `machined`, `controller-runtime`, or a service. */
+  /** Keyed by source: `kernel`, `machined`, `controller-runtime`, or a service. */
   readonly logs: Readonly<Record<string, readonly LogLine[]>>;
-  /** `names`: the kernel's, then aliases. */
+  /** `names` has the kernel name first, then aliases. */
   readonly links: readonly { readonly names: readonly string[]; readonly mtu: number; readonly mac?: string }[];
   readonly addresses: readonly AddressStatus[];
   readonly routes: readonly RouteStatus[];
@@ -112,10 +112,10 @@ export interface NodeReadings {
     /** None of the node's addresses is routed to this peer. */
     readonly isUnrouted?: boolean;
   }[];
-  /** What the kubelet writes into each pod's resolv.conf. */
+  /** The DNS settings that the kubelet writes into each pod's resolv.conf. */
   readonly podDns: { readonly servers: readonly string[]; readonly domain: string };
   readonly sysctls: Readonly<Record<string, number>>;
-  /** `layer` says who set them: `configuration`, `operator` (DHCP), `platform`, `cmdline` or `default`. */
+  /** `layer` is the servers' origin: `configuration`, `operator` (DHCP), `platform`, `cmdline` or `default`. */
   readonly resolvers: { readonly servers: readonly string[]; readonly layer: string };
   /** The error of a DNS query that the node made for the doctor; empty when a name server answered. */
   readonly dnsError: string;
@@ -125,7 +125,7 @@ export interface NodeReadings {
   readonly neighbours: Readonly<Record<string, string>>;
   readonly losses: readonly PacketLoss[];
   readonly stuckConnections: readonly StuckConnection[];
-  /** TCP segments with a wrong checksum that arrived while the doctor looked. */
+  /** The number of TCP segments with a bad checksum received during sampling. */
   readonly checksumErrors: number;
   readonly mounts: readonly Mount[];
   readonly memory: MemoryUsage;
@@ -134,7 +134,7 @@ export interface NodeReadings {
 }
 
 export interface LogLine {
-  /** By the node's clock; 0 where the log has no times. */
+  /** The time on the node's clock; 0 if the log has no timestamps. */
   readonly at: number;
   readonly text: string;
 }
@@ -145,7 +145,7 @@ export interface StuckConnection {
   readonly local?: string;
   readonly peer: string;
   readonly port: number;
-  /** False: its SYN has had no answer. */
+  /** False if the SYN is still unanswered. */
   readonly isOpen: boolean;
   readonly unsentBytes: number;
   readonly retransmits: number;
@@ -171,28 +171,28 @@ export interface RunningConfig {
 
 export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly nodes: readonly Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'>[];
-  /** Only those that are neither ready nor completed. */
+  /** Pods that are neither ready nor completed. */
   readonly pods: readonly TroubledPod[];
-  /** Warnings of the last minutes. */
+  /** Recent warning events. */
   readonly events: readonly WarningEvent[];
   /** Certificate requests of kubelets that nobody has approved. */
   readonly pendingCertificates: readonly { readonly name: string; readonly signer: string; readonly node: string }[];
   /** PodDisruptionBudgets that have pods and allow no eviction. */
   readonly tightBudgets: readonly string[];
-  /** Of kube-system. */
+  /** The workloads in kube-system. */
   readonly workloads: readonly Omit<Workload, 'labels'>[];
   readonly ciliumReplacesKubeProxy: boolean;
   readonly unavailableApis?: readonly UnavailableApi[];
 }
 
 export interface TroubledPod {
-  /** With its namespace. */
+  /** `namespace/name` */
   readonly name: string;
   readonly node?: string;
   /** `ImagePullBackOff`, `CrashLoopBackOff`, `OOMKilled`, `Unschedulable`, `ContainerCreating` … */
   readonly reason: string;
   readonly unreadyMs?: number;
-  /** From its status and its events, and for system pods the end of its log. */
+  /** Messages from the pod's status and events, plus the log tail for system pods. */
   readonly messages: readonly string[];
 }
 

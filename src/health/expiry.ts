@@ -7,18 +7,18 @@ export interface Expiry {
   readonly place: string;
   /** RFC 3339. Absent for keys and tokens, which never expire. */
   readonly expiresAt?: string;
-  /** `revoked`: the nodes use the bundle's CA, which has not issued it. */
+  /** `revoked`: the certificate was not issued by the bundle's CA, which the nodes use. */
   readonly state: 'valid' | 'expiring' | 'expired' | 'revoked';
-  /** Who renews it, or the command that does. */
+  /** Who renews the certificate, or the command that does. */
   readonly renewal: string;
-  /** The command that renews it now. */
+  /** The command that renews the certificate now. */
   readonly fix: string;
 }
 
-/** A certificate that is no CA is reported this long before it expires. */
+/** A leaf certificate is reported this long before it expires. */
 export const NOTICE_MS: number = 30 * 86_400_000;
 
-/** A whole sentence about one that is not valid. */
+/** Describes an expiring, expired or revoked certificate in one sentence. */
 export function expiryText({ name, source, place, state, expiresAt = '' }: Expiry): string {
   const subject = {
     bundle: `The ${name}`,

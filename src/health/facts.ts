@@ -1,4 +1,4 @@
-/** What several rules derive from the evidence. */
+/** Facts that several rules derive from the evidence. */
 import { binarySize } from '../base/byte-size.ts';
 import type { EtcdMember } from '../observe/facts/observation.ts';
 import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
@@ -59,7 +59,7 @@ export function lossyPairs(
   );
 }
 
-/** Where either node loses packets, some connection between them stalls by chance. */
+/** True if either node loses packets, so that a connection between them may stall by chance. */
 export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Evidence): boolean {
   return lossyPairs(evidence).some(({ from, to }) =>
     [one.name, other.name].some((name) => name === from || name === to),
@@ -69,7 +69,7 @@ export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Eviden
 /** etcd tries its peers every five seconds. */
 const DIALLED_MS = 20_000;
 
-/** The cluster's own ports of this node at which other nodes get no answer, as these nodes see it. */
+/** The node's cluster ports that other nodes fail to connect to. */
 export function blockedTo(
   node: NodeEvidence,
   evidence: Evidence,
@@ -90,7 +90,7 @@ export function blockedTo(
     });
 }
 
-/** What the node's BMC or plug says. A device that controls another machine says nothing about this one. */
+/** The power state from the node's BMC or plug. Undefined if that device controls another machine. */
 export function powerOf({
   facts,
   miswired,
@@ -101,7 +101,7 @@ export function powerOf({
   return by === undefined || miswired !== undefined ? undefined : { state, device: METHOD_TITLES[by] };
 }
 
-/** A sentence, with a leading space, on what it means for etcd that this node is down. Empty if etcd has members to spare. */
+/** A sentence, with a leading space, on how this node's outage affects etcd quorum. Empty if etcd has members to spare. */
 export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   const voters = membersOf(evidence).filter(({ learner }) => !learner);
   if (!voters.some(({ hostname }) => hostname === name)) return '';
@@ -112,7 +112,7 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   return spare < 0 ? ' etcd has lost its quorum.' : spare === 0 ? ' etcd cannot lose another member.' : '';
 }
 
-/** For a node that does not answer: a run explains that only if it is known to have taken this very node down. */
+/** A run explains an unreachable node only if the run is known to disrupt that node. */
 export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boolean {
   return run !== undefined && run.nodes !== 'any' && run.nodes.includes(name);
 }

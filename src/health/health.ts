@@ -65,8 +65,8 @@ const STAGES: readonly ConditionStage[] = ['talos-api', 'kubernetes-api', 'ready
 const BASES: ReadonlySet<string> = new Set(HEALTH_CHECKS.flatMap(({ name, isBasis }) => (isBasis ? name : [])));
 
 /**
- * Looks once, stage by stage. While a condition fails on which all later ones rest, these are not asked and are `running`: they could not be
- * true, and asking would only repeat the same complaint. Any other failure hides nothing.
+ * Evaluates all conditions once, stage by stage. If a prerequisite fails, later stages are not checked and stay `running`, since they would
+ * only repeat that failure. Other failures hide nothing.
  */
 export async function checkHealth(input: HealthInput): Promise<readonly Condition[]> {
   const conditions: Condition[] = [];
@@ -82,7 +82,7 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
   return conditions;
 }
 
-/** While nodes come up, parts are not checked, because that takes long. In a single observation, one node's failure hides nothing of the others. */
+/** While nodes come up, the slow `parts` stage is skipped. In a thorough check, one node's failure does not block checks of the others. */
 function isBlocking(
   { name, state, isLasting, evidence }: Condition,
   stage: ConditionStage,
@@ -95,12 +95,12 @@ function isBlocking(
   return BASES.has(name) || (stage === 'parts' && isLasting !== true);
 }
 
-/** Nothing failed and nothing is left to ask. A condition that waits for a CNI is no failure. */
+/** True if no condition has failed or is still unchecked. Waiting for a CNI is not a failure. */
 export function isSettled(conditions: readonly Condition[]): boolean {
   return conditions.every((condition) => condition.state !== 'failed' && condition.state !== 'running');
 }
 
-/** The verdict that `status` exits by, and that the metric `ichor_cluster_healthy` reports. */
+/** Decides the exit code of `status` and the `ichor_cluster_healthy` metric. */
 export function isHealthy({
   conditions,
   causes,
@@ -111,7 +111,7 @@ export function isHealthy({
   return conditions.every(({ state }) => state !== 'failed') && causes.every(({ fails }) => fails === undefined);
 }
 
-/** Waiting longer changes nothing: a person has to act. */
+/** True if waiting longer would change nothing, since any remaining failure needs a person. */
 export function isFinal(conditions: readonly Condition[]): boolean {
   return isSettled(conditions.filter(({ isLasting }) => isLasting !== true));
 }

@@ -6,7 +6,7 @@ import type { NodeDrift } from '../observe/facts/node-keys.ts';
 export interface DriftText {
   readonly message: string;
   readonly hint: string;
-  /** The line of the file that sets it, else that of the node. */
+  /** The line that sets the key in the cluster file, or else the node's line. */
   readonly where?: SourcePosition;
 }
 
@@ -34,13 +34,13 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} is in its config, but not on the Node; Talos writes it within seconds, unless something blocks it`,
-        hint: 'If that does not change: one label or taint that a kubelet may not set blocks all of them. `ichor check` names it.',
+        hint: 'If this persists, one label or taint that a kubelet may not set is blocking all of them. `ichor check` names it.',
       };
     case 'by-hand':
       return {
         ...at,
         message: `${subject} was set by hand${writerText(drift)}: it is lost when the Node is recreated`,
-        hint: `If it is to stay, write it under \`${section}\` of ${node.name}${place}.`,
+        hint: `To keep it, write it under \`${section}\` of ${node.name}${place}.`,
       };
   }
 }

@@ -1,14 +1,14 @@
 /** The evidence about the Kubernetes objects that every workload depends on. Names of namespaced objects are `NAMESPACE/NAME`. */
 import type { LogLine } from './evidence.ts';
 
-/** Each is absent where it could not be read. */
+/** A field is absent if it could not be read. */
 export interface ObjectReadings {
   /** The Services of kube-system, of webhooks and of APIServices, and `default/kubernetes`. */
   readonly services: readonly ServiceEvidence[];
   /** Admission webhooks that call a Service, and whose failure refuses the request. */
   readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];
   readonly refusals: readonly Refusal[];
-  /** What a system component must be allowed to do, and is not. */
+  /** Permissions that system components need but lack. */
   readonly denials: readonly string[];
   /** How long the control plane's pods have run without a restart. Leases and logs say little right after one. */
   readonly settledMs: number;
@@ -35,7 +35,7 @@ export interface ServiceEvidence {
   readonly clusterIps: readonly string[];
   readonly isExternal: boolean;
   readonly selector: string;
-  /** The addresses of its ready endpoints. */
+  /** The addresses of the Service's ready endpoints. */
   readonly ready: readonly string[];
   /** The Node of each pod that the selector matches. */
   readonly podNodes: readonly string[];
@@ -47,22 +47,22 @@ export interface ServiceEvidence {
 
 /** The API server has refused to create something. */
 export interface Refusal {
-  /** `Deployment kube-system/coredns`, for its pods. */
+  /** The workload whose pod was refused, such as `Deployment kube-system/coredns`. */
   readonly object: string;
   readonly message: string;
-  /** Who asked: the workload's controller, the doctor's dry run of the workload's pod, or its dry run of a sample object. */
+  /** The request's origin: the workload's controller, a dry run of the workload's pod, or a dry run of a sample object. */
   readonly by: 'controller' | 'dry-run' | 'sample';
 }
 
 export interface Deletion {
   readonly object: string;
-  /** Since the end of its grace period. */
+  /** The time since the grace period ended. */
   readonly overdueMs: number;
   readonly why: string;
   readonly node?: string | undefined;
 }
 
-/** What Kubernetes has given to a Node. */
+/** The pod ranges, taints and pods assigned to a Node. */
 export interface Placement {
   readonly node: string;
   readonly ageMs: number;
@@ -81,14 +81,14 @@ export interface UnavailableApi {
   readonly since: number;
 }
 
-/** What the pods of `ichor doctor --probe` found from one Node. */
+/** The result of `ichor doctor --probe` from one Node. */
 export type ProbeResult =
   | {
       readonly kind: 'tested';
       readonly node: string;
-      /** The Nodes whose pods it called. */
+      /** The Nodes whose server pods were called. */
       readonly peers: readonly string[];
-      /** `pod:NODE`, `large:NODE`, `service`, `api`, `dns` and `upstream`. */
+      /** The failed tests: `pod:NODE`, `large:NODE`, `service`, `api`, `dns` or `upstream`. */
       readonly failed: readonly string[];
     }
   /** `stuck`: the Node did not run the pod. `untested`: the pod was refused, or its image is unusable. */

@@ -1,13 +1,13 @@
-/** What several rules derive from the evidence about Kubernetes' objects. */
+/** Facts about Kubernetes objects that several rules derive from the evidence. */
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Placement, ServiceEvidence } from './object-evidence.ts';
 import { nodeNamed } from './search.ts';
 
-/** A new pod may take so long to become ready. */
+/** How long a new pod may take to become ready. */
 export const STARTING_MS = 120_000;
 /** A working controller has acted within this time, and a kubelet has renewed its Lease twice. */
 export const OVERDUE_MS = 25_000;
-/** After a restart in the control plane, its clients need so long to reconnect and to elect leaders. */
+/** How long clients need to reconnect and elect leaders after a control plane restart. */
 export const SETTLING_MS = 60_000;
 
 export const DNS_SERVICE = 'kube-system/kube-dns';

@@ -1,7 +1,4 @@
-/**
- * The verdict on a part of many nodes. A node that does not answer is reported by a condition of its own: here its part stays open instead
- * of being reported twice, and does not pass.
- */
+/** Combines per-node answers into one verdict. An unreachable node leaves the verdict undecided, since a separate condition reports that node. */
 import { failed, succeeded, type HealthInput, type HealthNode, type Verdict } from './check.ts';
 
 export type NodeAnswer<T> =
@@ -11,7 +8,7 @@ export type NodeAnswer<T> =
 /** The title of the condition that reports nodes that do not answer. */
 export const ALL_ANSWER = 'Talos API answers on all nodes';
 
-/** Each answer's problem, or undefined; `evidence` is what was seen. */
+/** Each answer holds the node's problem, or undefined. `evidence` lists the observations. */
 export function partVerdict(
   answers: readonly NodeAnswer<string | undefined>[],
   evidence: readonly string[] = [],
@@ -28,28 +25,28 @@ export function partVerdict(
   return succeeded(`${answers.length} of ${answers.length} nodes`, all);
 }
 
-/** `silent`: the nodes that do not answer, and Kubernetes if it does not answer. */
+/** An undecided verdict. `silent` names the unreachable nodes, and Kubernetes if it is unreachable too. */
 export function leftOpen(silent: readonly string[], count: number, evidence: readonly string[]): Verdict {
   const known = count - silent.filter((name) => name !== KUBERNETES).length;
   return {
     state: 'running',
-    message: `${known} of ${count} nodes; not known of ${silent.join(', ')}`,
+    message: `${known} of ${count} nodes; unknown for ${silent.join(', ')}`,
     evidence,
   };
 }
 
-/** The names of those that do not answer with their config. */
+/** The names of the nodes without an authenticated Talos session. */
 export function silentIn(nodes: readonly HealthNode[]): readonly string[] {
   return nodes.flatMap(({ kind, spec }) => (kind === 'closed' ? spec.name : []));
 }
 
-/** For a workload that lacks so many pods: undefined unless the nodes that do not answer can account for all of them. */
+/** Returns an undecided verdict if unreachable nodes could account for all of a workload's `lacking` pods. */
 export function lackingOnSilent({ nodes }: HealthInput, lacking: number): Verdict | undefined {
   const silent = silentIn(nodes);
   return lacking > 0 && lacking <= silent.length ? leftOpen(silent, nodes.length, []) : undefined;
 }
 
-/** The name of the Kubernetes API among those that are silent; no node has this name, since names are in lower case. */
+/** Stands for the Kubernetes API in a list of unreachable nodes. It cannot clash, since node names are lower case. */
 export const KUBERNETES = 'Kubernetes';
 
 /** `first (and 3 more)` */

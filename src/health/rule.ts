@@ -1,8 +1,8 @@
-/** What a health rule is: one fault, how it is recognised, why it happens and what fixes it. */
+/** A health rule describes one fault: how it is recognised, why it happens and what fixes it. */
 import type { Evidence } from './evidence.ts';
 import type { Source } from './sources.ts';
 
-/** In the order in which a cluster comes up: a fault can only follow from one in an earlier part. */
+/** The cluster's components in start-up order. A fault can only be caused by one in an earlier component. */
 export const PARTS = [
   'bundle',
   'machine',
@@ -42,32 +42,32 @@ export const PARTS = [
 
 export type Part = (typeof PARTS)[number];
 
-/** Who prints a text. A test looks for it in that program; `other` (the kernel, add-ons, Proxmox VE) cannot be checked so. */
+/** The program that prints a text. A test searches that program for the text, except for `other` (the kernel, add-ons, Proxmox VE). */
 export type Speaker = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
 
 export type Severity = 'error' | 'warning';
 
-/** What an error fails besides `ichor doctor`. `run` includes `status`. */
+/** The commands that an error fails besides `ichor doctor`. `run` includes `status`. */
 export type Fails = 'status' | 'run';
 
-/** A state in which parts of a node are expected not to work: an install or a boot, and a run of Ichor. */
+/** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
 export type Transition = 'boot' | 'run';
 
 export interface Rule {
-  /** kebab-case, stable, and the name of its file. */
+  /** Stable, kebab-case, and equal to the rule's file name. */
   readonly id: string;
   readonly part: Part;
-  /** Parts in which another fault explains this one. A rule that follows its own part is a fallback: a more exact rule replaces it. */
+  /** The components whose faults can explain this one. A rule that follows its own component is a fallback, replaced by any more specific rule. */
   readonly follows?: readonly Part[];
-  /** The sources without which it cannot judge. Further ones may add to its evidence. Absent with `find`. */
+  /** The evidence sources that the rule requires; it may use others too. Absent if the rule has no `find`. */
   readonly reads?: readonly Source[];
   /** Absent for an advisory rule, which fails no run and blocks no repair. */
   readonly fails?: Fails;
   /** The transitions that explain the fault while they last. */
   readonly normalDuring?: readonly Transition[];
-  /** The health checks that say the same, so that a view lists only the rule. */
+  /** The health checks that report the same fault, so that a view can list only the rule. */
   readonly restates?: readonly string[];
-  /** A warning is a risk, and no fault yet. Default: `error`. */
+  /** A warning is a risk, not yet a fault. Default: `error`. */
   readonly severity?: Severity;
   /** The fault, as a sentence without a full stop. */
   readonly title: string;
@@ -76,7 +76,7 @@ export interface Rule {
   readonly remedy: string;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
   readonly texts?: Readonly<Partial<Record<Speaker, readonly string[]>>>;
-  /** Absent where the fault shows only in the answer to a command. */
+  /** Absent if the fault shows only in a command's error message. */
   readonly find?: Finder;
 }
 
@@ -88,22 +88,22 @@ export type Finder = (evidence: Evidence, matches: Matches) => readonly Sighting
 export interface Sighting {
   /** Absent for a fault of the whole cluster. */
   readonly node?: string;
-  /** Further nodes whose faults may explain it, or follow from it. */
+  /** Other nodes whose faults may cause this fault, or result from it. */
   readonly involves?: readonly string[];
-  /** Parts that cannot be examined because of this fault. What seems to fail there is not reported. */
+  /** Components that cannot be examined because of this fault. Their apparent failures are not reported. */
   readonly hides?: readonly Part[];
-  /** In place of the rule's title. */
+  /** Replaces the rule's title. */
   readonly message?: string;
   readonly evidence: readonly string[];
   readonly remedy?: string;
   readonly severity?: Severity;
   readonly fails?: Fails | undefined;
   readonly normalDuring?: readonly Transition[];
-  /** Tells it from other faults of the same rule: the name of a check, or of a certificate. */
+  /** Distinguishes faults of the same rule: the name of a check or certificate. */
   readonly subject?: string;
-  /** Words the line of `ichor status` for all nodes that have this fault. Default: the message and the first evidence. */
+  /** Builds the `ichor status` line for all nodes with this fault. Default: the message and the first line of evidence. */
   readonly summary?: (nodes: string, isPlural: boolean) => string;
-  /** True if it often ends within seconds, like a VIP move or a slow answer. It is observed again before a verdict. */
+  /** True if the fault often clears within seconds, like a VIP move or a slow answer. It is observed again before a verdict. */
   readonly mayPass?: boolean;
 }
 
@@ -116,7 +116,7 @@ export function matcherOf({ texts = {} }: Rule): Matches {
   };
 }
 
-/** Spaces beside `…` are only there to be read. */
+/** Splits a pattern at `…`. The surrounding spaces are only for readability. */
 export function piecesOf(text: string): readonly string[] {
   return text.split('…').map((piece) => piece.trim());
 }

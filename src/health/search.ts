@@ -1,15 +1,15 @@
-/** The ways in which rules search the evidence. */
+/** Helpers with which rules search the evidence. */
 import { optional } from '../base/record.ts';
 import { quoted, unescaped, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Finder, Matches, Sighting } from './rule.ts';
 
-/** What a rule has seen on one node; nothing when it is false, undefined or has no evidence. */
+/** A rule's result for one node. False, undefined or empty evidence means no fault. */
 type Seen = Omit<Sighting, 'node'> | false | undefined;
 type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => Seen;
 
-/** On every node of the file. */
+/** Runs `find` on every node in the cluster file. */
 export function onAnyNode(find: NodeFinder): Finder {
   return (evidence, matches) =>
     evidence.nodes.flatMap((node) => {
@@ -18,12 +18,12 @@ export function onAnyNode(find: NodeFinder): Finder {
     });
 }
 
-/** On the nodes that answer with their config. */
+/** Runs `find` on every configured node that is reachable. */
 export function onNodes(find: NodeFinder): Finder {
   return onAnyNode((node, ...rest) => isUp(node) && find(node, ...rest));
 }
 
-/** For a fault of the whole cluster. */
+/** Runs `find` once, for a cluster-wide fault. */
 export function onCluster(find: (evidence: Evidence, matches: Matches) => Seen): Finder {
   return (evidence, matches) => {
     const seen = find(evidence, matches);
@@ -61,10 +61,10 @@ export function nodeNamed({ nodes }: Evidence, name: string): string {
   return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
 }
 
-/** A fault that lasts is logged again and again: what is older is taken to be over. */
+/** A lasting fault is logged repeatedly, so older lines count as resolved. */
 const RECENT_MS = 2 * 60_000;
 
-/** `withinMs`: Infinity for all that the log has. */
+/** Pass Infinity as `withinMs` for the whole log. */
 export function logOf(node: NodeEvidence, source: string, withinMs: number = RECENT_MS): readonly string[] {
   const lines = node.logs?.[source] ?? [];
   const now = node.now ?? lines.at(-1)?.at ?? 0;
@@ -84,7 +84,7 @@ export function inLogs(...sources: readonly string[]): Finder {
   }));
 }
 
-/** Since the boot: a driver complains once. */
+/** Searches the whole kernel log, since a driver logs its error only once. */
 export const inKernelLog: Finder = onNodes((node, _, matches) => ({
   evidence: lastOf(logOf(node, 'kernel', Infinity).filter(matches)),
 }));
@@ -94,7 +94,7 @@ function isPull({ kind, message }: NodeProblem): boolean {
   return kind === 'pull' || (kind === 'service-failed' && /failed to (pull|resolve)/.test(message));
 }
 
-/** What the node says of services and static pods that do not run. */
+/** The node's messages about crashed or failed services and static pods. */
 export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): readonly string[] {
   return problems
     .filter(
@@ -106,7 +106,7 @@ export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): rea
     .map(({ message }) => message);
 }
 
-/** Where a service crashes with one of the rule's texts. */
+/** Finds service crashes that match one of the rule's texts. */
 export function inCrashes(service: RegExp): Finder {
   return onNodes((node, _, matches) => {
     const crashes = crashesOf(node, service);
@@ -116,13 +116,13 @@ export function inCrashes(service: RegExp): Finder {
   });
 }
 
-/** What Kubernetes says of the pods of a node that is down is out of date. */
+/** Skips pods on nodes that are down, since their status is stale. */
 function podsOf(evidence: Evidence): readonly TroubledPod[] {
   const down = new Set(namesOf(evidence.nodes.filter((node) => !isUp(node))));
   return (evidence.kubernetes?.pods ?? []).filter(({ node = '' }) => !down.has(nodeNamed(evidence, node)));
 }
 
-/** One sighting for each pod of which `find` gives evidence. */
+/** Reports each pod for which `find` returns evidence. */
 export function onPods(find: (pod: TroubledPod, matches: Matches) => readonly string[]): Finder {
   return (evidence, matches) =>
     podsOf(evidence).flatMap((pod) => {
@@ -157,7 +157,7 @@ export const inPulls: Finder = onAnyNode((node, evidence, matches) => ({
   evidence: lastOf(pullsOf(node, evidence).filter(matches)),
 }));
 
-/** Faults that `ichor plan` finds too, with its words. */
+/** Reports findings of `ichor plan` as faults, with the same wording. */
 export function inFindings(...rules: readonly string[]): Finder {
   return ({ findings }) =>
     findings
@@ -170,7 +170,7 @@ export function inFindings(...rules: readonly string[]): Finder {
       }));
 }
 
-/** For faults whose usual remedy is `ichor apply`. Where that would create an empty cluster in spite of a backup, the remedy is a restore. */
+/** Replaces the remedy `ichor apply` with a restore, if apply would create an empty cluster although a backup exists. */
 export function preferringRestore(find: Finder): Finder {
   return (evidence, matches) => {
     const backup = evidence.findings.find(({ rule }) => rule === 'backup-exists');
@@ -202,7 +202,7 @@ export function twinsOf(
     : [];
 }
 
-/** Keeps the sightings on nodes that pass the test. A log line is a fault only while the node still shows its effect. */
+/** Restricts `find` to nodes that pass the test. A log line is a fault only while the node still shows its effect. */
 export function where(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
   return (evidence, matches) => find({ ...evidence, nodes: evidence.nodes.filter(test) }, matches);
 }

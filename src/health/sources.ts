@@ -6,7 +6,7 @@ export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-w
 /** `doctor` reads these too. They take seconds, or grow with the number of pods. */
 export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods', 'objects'] as const;
 
-/** What a report has that does not list its sources. */
+/** The sources assumed for a report that lists none. */
 export const UNLISTED_SOURCES: readonly Source[] = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'];
 
 export type Source = (typeof DOCTOR_SOURCES)[number] | 'probe';
@@ -24,7 +24,7 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   probe: 'pod-to-pod traffic, Services and DNS from inside pods (`ichor doctor --probe` tests them)',
 };
 
-/** Lists what a diagnosis from these sources says nothing about. */
+/** Lists the areas that these sources do not cover. */
 export function notExamined(sources: readonly string[] = UNLISTED_SOURCES): readonly string[] {
   return [
     ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),

@@ -44,8 +44,8 @@ test('an image that is evicted while it is pulled is told, with what the disk ha
   expect(during).toMatchObject({
     state: 'failed',
     message:
-      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, begun 3 times: an image is there twice until it is unpacked; ' +
-      'EPHEMERAL has 30.1 GB (28.0 GiB), enough for one of 11.7 GB (10.9 GiB). Give the node a larger disk, or EPHEMERAL more of it',
+      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, begun 3 times: an image is stored twice until it is unpacked; ' +
+      'EPHEMERAL has 30.1 GB (28.0 GiB), enough for one of 11.7 GB (10.9 GiB). Give the node a larger disk, or enlarge EPHEMERAL',
   });
   expect(during?.evidence).toEqual([
     expect.stringMatching(/^w-1: Pulling image "ghcr.io\/home\/rocm:7", 3 times, last at 2/),

@@ -160,7 +160,7 @@ describe('bring-up of simulated machines', () => {
 
     const state = (name: string): unknown => conditions.find((condition) => condition.name === name);
     expect(state('talos-api')).toMatchObject({ state: 'failed', message: 'cp-3: no answer' });
-    expect(state('etcd-members')).toMatchObject({ state: 'running', message: '2 of 3 nodes; not known of cp-3' });
+    expect(state('etcd-members')).toMatchObject({ state: 'running', message: '2 of 3 nodes; unknown for cp-3' });
     expect(state('kubernetes-api')).toMatchObject({ state: 'succeeded' });
   });
 

@@ -215,7 +215,7 @@ features:
     'w-1: WatchdogTimerStatuses timer exists',
     'w-1: watchdog0 is active, and resets the machine after 300 s without Talos',
   ]);
-  expect(after.get('feature-iscsi')).toMatchObject({ state: 'running', message: '0 of 1 nodes; not known of w-1' });
+  expect(after.get('feature-iscsi')).toMatchObject({ state: 'running', message: '0 of 1 nodes; unknown for w-1' });
 });
 
 test('the RuntimeClass that Ichor puts into the cluster is seen there, and a GPU works with the proprietary driver, too', async () => {
@@ -266,7 +266,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
 
   expect(absent).toMatchObject({
     state: 'waiting',
-    message: 'not installed in the cluster: `ichor export feature local-path` writes what it is installed with',
+    message: 'not installed in the cluster: `ichor export feature local-path` writes the files to install it',
   });
   expect(absent?.evidence).toEqual([
     'cp-1: there is no ConfigMap local-path-config in local-path-storage',
@@ -293,7 +293,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
   });
   expect(silent).toMatchObject({
     state: 'running',
-    message: '1 of 1 nodes; not known of Kubernetes',
+    message: '1 of 1 nodes; unknown for Kubernetes',
     evidence: ['cp-1: the volume u-data is ready'],
   });
 });
@@ -304,6 +304,6 @@ test('while Kubernetes does not answer, what only it can say is not known, and w
 
   const found = (await conditionsOf(world)).get('hardware-amd-strix-halo');
 
-  expect(found).toMatchObject({ state: 'running', message: '1 of 1 nodes; not known of Kubernetes' });
+  expect(found).toMatchObject({ state: 'running', message: '1 of 1 nodes; unknown for Kubernetes' });
   expect(found?.evidence).toContain('cp-1: /dev/kfd exists');
 });

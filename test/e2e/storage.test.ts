@@ -103,7 +103,7 @@ describe('one node with a volume for pods', () => {
       const after = await status();
 
       expect(before.stdout).toContain(
-        '! feature local-path: not installed in the cluster: `ichor export feature local-path` writes what it is installed with',
+        '! feature local-path: not installed in the cluster: `ichor export feature local-path` writes the files to install it',
       );
       expect(written.code, written.stderr).toBe(0);
       expect(applied.status, applied.stderr).toBe(0);

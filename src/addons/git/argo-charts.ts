@@ -1,4 +1,4 @@
-/** Charts that Argo CD renders: Applications, and ApplicationSets whose template has no variables in it but folders of the repository. */
+/** Finds the charts that Argo CD renders: in Applications, and in ApplicationSets whose only variables are repository folders. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import { chartAt, inside, valuesIn, type GitDocument, type GitFiles, type HeldChart } from './held-chart.ts';
@@ -52,7 +52,7 @@ function chartsOf(application: Fields, { kind, file, files }: ManifestSource): r
   });
 }
 
-/** One for each folder that the set makes an Application of; the template as it is where it has no such folders. */
+/** Expands the ApplicationSet's template for each matching folder. Returns the plain template if no folder matches. */
 function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
   const template = fieldsOf(spec['template']);
   const patterns = listField(spec, 'generators')
@@ -72,7 +72,7 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
   });
 }
 
-/** `*` is for one folder, and `exclude` wins. */
+/** `*` matches within one path segment, and `exclude` takes precedence. */
 function isNamed(folder: string, patterns: readonly Fields[]): boolean {
   const parts = folder.split('/');
   const matching = patterns.filter((pattern) => {
@@ -93,11 +93,11 @@ function matchesPath(name: string, pattern: string): boolean {
 interface Surroundings {
   readonly sources: readonly Fields[];
   readonly files: GitFiles;
-  /** Of a chart that is in the repository. */
+  /** The chart's folder, if the chart is in the repository. */
   readonly folder?: string;
 }
 
-/** Parameters win over `valuesObject`, that over `values`, and those over files, of which the last wins. */
+/** Precedence, highest first: parameters, `valuesObject`, `values`, then the values files from last to first. */
 function valuesOf(
   helm: Fields,
   { sources, files, folder }: Surroundings,
@@ -125,7 +125,7 @@ function valuesOf(
   return { values, unknown };
 }
 
-/** `a.b\.c` with `true`, as `helm --set` reads it. */
+/** Parses a parameter such as `a.b\.c=true` as `helm --set` does. */
 function parameterValue(name: string, parameter: Fields): Fields {
   const text = String(parameter['value'] ?? '');
   const isPlain = parameter['forceString'] !== true && /^(true|false|null|0|-?[1-9]\d{0,14})$/.test(text);

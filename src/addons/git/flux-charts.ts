@@ -30,7 +30,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
         ...one.chart,
         release: textField(spec, 'releaseName') ?? (target === undefined ? name : `${target}-${name}`),
         namespace: target ?? storage,
-        // Where Flux looks for the release: without it there, it would install over what runs.
+        // Flux looks for the release in this namespace, and would reinstall the chart if it found none.
         storage: textField(spec, 'storageNamespace') ?? storage,
         values: one.values,
       },
@@ -40,7 +40,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
   });
 }
 
-/** Of a chart that is in the repository. */
+/** The chart's folder, if the chart is in the repository. */
 function folderOfChart(spec: Fields): string | undefined {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec']);
   if (fieldsOf(chart['sourceRef'])['kind'] !== 'GitRepository') return undefined;
@@ -83,7 +83,7 @@ function versionField(version: string | undefined): { readonly version?: string 
   return version === undefined ? {} : { version };
 }
 
-/** A Kustomization of Flux may name one for all that it applies, and so may kustomization.yaml. */
+/** A Flux Kustomization or a kustomization.yaml may override the document's namespace. */
 function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocument[]): string {
   const ofFlux = documents.flatMap((other) => {
     const spec = fieldsOf(other.fields['spec']);
@@ -106,7 +106,7 @@ interface Repository {
   readonly files: GitFiles;
 }
 
-/** Those of `valuesFrom` in their order, and `values` over them. */
+/** Merges the `valuesFrom` entries in order, then `values` on top. */
 function valuesOf(
   { file }: GitDocument,
   spec: Fields,

@@ -1,13 +1,13 @@
-/** `${NAME}` in what Flux applies: filled in from what its Kustomizations name, as far as Git has it. */
+/** Substitutes Flux's `${NAME}` variables, as far as their values are in Git. */
 import { fieldsOf, isRecord, listField, textField } from '../../base/record.ts';
 import { documentsOf, type GitDocument, type GitFiles } from './held-chart.ts';
 
-/** Undefined where no Kustomization fills in anything: then the text stays as it is. */
+/** Undefined if no Kustomization substitutes variables. */
 export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<string, string> | undefined {
   const orders = documents.flatMap(({ fields }) => {
     const spec = fieldsOf(fields['spec']);
     const isFlux = (textField(fields, 'apiVersion') ?? '').startsWith('kustomize.toolkit.fluxcd.io/');
-    // Patches for other Kustomizations may bring it to them.
+    // A patch may add `postBuild` to other Kustomizations.
     const patches = listField(spec, 'patches')
       .filter(isRecord)
       .flatMap((patch) => documentsOf('', textField(patch, 'patch') ?? ''))

@@ -1,4 +1,4 @@
-/** A chart as the GitOps repository has it, with everything that its rendering depends on. Git's controllers render the same. */
+/** A chart as declared in the GitOps repository, with all inputs needed to render it as the GitOps tool does. */
 import { kubernetesDocuments } from '../../kubernetes/yaml.ts';
 import { isRecord, type Fields } from '../../base/record.ts';
 import type { ChartSource } from '../recipe.ts';
@@ -6,7 +6,7 @@ import type { ChartSource } from '../recipe.ts';
 export interface HeldChart {
   /** `HelmRelease cilium (apps/cilium/release.yaml)` */
   readonly place: string;
-  /** In the repository. */
+  /** The path within the repository. */
   readonly file: string;
   readonly source: ChartSource;
   readonly version?: string;
@@ -22,7 +22,7 @@ export interface GitDocument {
   readonly fields: Fields;
 }
 
-/** Templates and other text that is no YAML are skipped. */
+/** Skips templates and other invalid YAML. */
 export function documentsOf(file: string, text: string): readonly GitDocument[] {
   return kubernetesDocuments(text).flatMap((document) => {
     if (document.errors.length > 0) return [];
@@ -36,7 +36,7 @@ export function valuesIn(text: string | undefined): Fields {
   return first?.fields ?? {};
 }
 
-/** `a/b` and `../c` give `a/c`. Undefined for a place outside of the repository. */
+/** Resolves a path: `a/b` and `../c` give `a/c`. Undefined if the result is outside the repository. */
 export function inside(folder: string, path: string): string | undefined {
   const parts: string[] = [];
   for (const part of [...(path.startsWith('/') ? [] : folder.split('/')), ...path.split('/')]) {
@@ -55,7 +55,7 @@ export function isBelow(folder: string, path: string): boolean {
   return folder === '' || path === folder || path.startsWith(`${folder}/`);
 }
 
-/** As Helm takes it: a chart of a registry has its address for a name. */
+/** A chart reference in Helm's form: an OCI chart is named by its URL. */
 export function chartAt(name: string, repository: string): Pick<ChartSource, 'chart' | 'repository'> {
   const isRegistry = repository.startsWith('oci://') || !repository.includes('://');
   if (!isRegistry) return { chart: name, repository };

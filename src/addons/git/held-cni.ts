@@ -1,6 +1,6 @@
 /**
- * The CNI as the GitOps repository holds it. Installed with the same chart, version, release and values, it is taken over without a restart of its
- * agents.
+ * Finds the CNI in the GitOps repository. If Ichor installs the same chart, version, release and values, the GitOps tool takes over without
+ * restarting the agents.
  */
 import { isRecord, listField, textField, fieldsOf, type Fields } from '../../base/record.ts';
 import type { Cluster, CniWants } from '../../spec/model.ts';
@@ -16,11 +16,11 @@ import { kustomizeCharts } from './kustomize-charts.ts';
 
 export type CniInGit =
   | { readonly kind: 'none' }
-  /** It is there, but what Git's tool will make of it is not known. */
+  /** The CNI is in Git, but Ichor cannot work out how it will be rendered. */
   | { readonly kind: 'unclear'; readonly why: string }
   | { readonly kind: 'held'; readonly chart: HeldChart; readonly summary: HeldCniSummary };
 
-/** Without the values, which may have secrets in them. */
+/** Omits the values, which may contain secrets. */
 export interface HeldCniSummary {
   readonly place: string;
   readonly version?: string;
@@ -30,14 +30,14 @@ export interface HeldCniSummary {
   readonly missing: readonly string[];
 }
 
-/** Undefined where the file has no CNI for Ichor to install, or no repository. */
+/** Undefined if the cluster file has no CNI for Ichor to install, or no repository. */
 export function cniAndRepository(
   cluster: Cluster,
 ): { readonly wants: CniWants; readonly repository: RepositoryWants } | undefined {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd, flux } = gitOpsOf(cluster);
-  // Where no revision is named, Argo CD follows the default branch, and Flux follows main.
+  // Without a revision, Argo CD follows the default branch, and Flux follows main.
   const repository = argocd ?? (flux && { revision: 'main', ...flux });
   if (wants === undefined || wants.product === 'manifests') return undefined;
   if (repository?.repo === undefined && repository?.checkout === undefined) return undefined;
@@ -63,7 +63,7 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   return completed(first, wants, cluster);
 }
 
-/** A chart that depends on the CNI's, and that nothing in the repository installs: by which name and with which values, is then unknown. */
+/** Detects a wrapper chart around the CNI that nothing in the repository installs. Its release name and values are unknown. */
 function loneChart(name: string, files: GitFiles): CniInGit {
   const found = [...files.keys()].find(
     (file) =>
@@ -74,7 +74,7 @@ function loneChart(name: string, files: GitFiles): CniInGit {
   return { kind: 'unclear', why: `${found} depends on ${name}, and no Application or HelmRelease there installs it` };
 }
 
-/** A variable that only the cluster can fill in is taken from the cluster file, if that has a value at the same place. */
+/** Fills each unresolved variable from the cluster file's value at the same path, if there is one. */
 function completed(found: HeldChart, wants: CniWants, cluster: Cluster): CniInGit {
   const open: string[] = [...found.unknown];
   const values = filledFrom(found.source.values, wants.values ?? {}, { path: '', open });
@@ -97,12 +97,12 @@ function completed(found: HeldChart, wants: CniWants, cluster: Cluster): CniInGi
   };
 }
 
-/** Of Flux, and of ApplicationSets. */
+/** Matches a Flux or ApplicationSet variable. */
 const VARIABLE = /\$\{[A-Za-z_]\w*[^}]*\}|\{\{/;
 
 interface Filling {
   readonly path: string;
-  /** Gets the places for which there is no value. */
+  /** Collects the paths that have no value. */
   readonly open: string[];
 }
 
@@ -142,14 +142,14 @@ function different(charts: readonly HeldChart[]): readonly HeldChart[] {
   return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
 }
 
-/** A repository may have several clusters: only what the first Application or Kustomization leads to is of this one. */
+/** A repository may serve several clusters. Keeps the charts reachable from this cluster's root Application or Kustomization. */
 function ofThisCluster(
   charts: readonly HeldChart[],
   documents: readonly GitDocument[],
   path = '',
 ): readonly HeldChart[] {
   const folders = new Set([inside('', path) ?? '']);
-  // It grows while it is walked through.
+  // The set grows during iteration.
   for (const folder of folders)
     for (const { file, fields } of documents)
       if (isBelow(folder, file)) for (const next of ledTo(file, fields)) folders.add(next);
@@ -175,7 +175,7 @@ function ledTo(file: string, fields: Fields): readonly string[] {
   ];
 }
 
-/** Most files of a repository say nothing of charts: they are not parsed. */
+/** Only files that match are parsed, since most have nothing to do with charts. */
 const MARKS =
   /fluxcd\.io\/|argoproj\.io\/|helmCharts|configMapGenerator|^\s*kind: ['"]?ConfigMap|^namespace:|^(?:resources|components|bases):/m;
 

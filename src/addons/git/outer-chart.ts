@@ -1,7 +1,4 @@
-/**
- * A chart in the repository that depends on others: Git's tool renders it as a whole. What it makes of a dependency is the same as of that chart alone,
- * with the values that the outer one has under its name.
- */
+/** Wrapper charts in the repository. A dependency renders as it would on its own, given the values that the wrapper has under its name. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import { chartAt, valuesIn, type GitFiles, type HeldChart } from './held-chart.ts';
@@ -13,12 +10,12 @@ export interface Dependency {
   readonly unknown: readonly string[];
 }
 
-/** Where the folder has no chart, or one without dependencies, there are none. */
+/** Empty if the folder has no chart. */
 export function dependenciesOf(folder: string, files: GitFiles): readonly Fields[] {
   return listField(valuesIn(files.get(`${prefixOf(folder)}Chart.yaml`)), 'dependencies').filter(isRecord);
 }
 
-/** `values`: of the outer chart, over those of its own `values.yaml`. */
+/** `values` override the wrapper chart's `values.yaml`. */
 export function dependencies(folder: string, files: GitFiles, values: Fields): readonly Dependency[] {
   const all = merge(valuesIn(files.get(`${prefixOf(folder)}values.yaml`)), values);
   const locked = listField(valuesIn(files.get(`${prefixOf(folder)}Chart.lock`)), 'dependencies').filter(isRecord);
@@ -35,14 +32,14 @@ export function dependencies(folder: string, files: GitFiles, values: Fields): r
         chart: chartAt(name, repository),
         ...(version === undefined ? {} : { version }),
         values: Object.keys(shared).length === 0 ? own : { ...own, global: merge(fieldsOf(own['global']), shared) },
-        // `@name` is a repository that a computer knows by that name; without one the chart lies packed beside the outer one.
+        // `@name` is a local repository alias. Without a repository, the chart is vendored in the wrapper.
         unknown: /^(?:https?|oci):\/\//.test(repository) ? [] : [`the repository of the chart ${name}`],
       },
     ];
   });
 }
 
-/** The first path of `condition` that the values have decides. */
+/** The first `condition` path that resolves to a boolean decides. */
 function isOff(entry: Fields, values: Fields): boolean {
   const paths = (textField(entry, 'condition') ?? '').split(',').map((path) => path.trim());
   const said = paths.map((path) => path.split('.').reduce<unknown>((at, key) => fieldsOf(at)[key], values));

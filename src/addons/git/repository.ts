@@ -24,10 +24,10 @@ export interface GitOrder {
 }
 
 const LONGEST_FETCH_MS = 60_000;
-/** Values and manifests are far smaller; what is larger is data. */
+/** Larger files are taken for data: values and manifests are far smaller. */
 const LARGEST_FILE = 1024 * 1024;
 
-/** The work tree as it is, with what is not committed. */
+/** Reads the work tree, including uncommitted changes. */
 export async function readCheckout(folder: string): Promise<GitFiles> {
   const files = new Map<string, string>();
   const read = async (path: string): Promise<void> => {
@@ -79,12 +79,12 @@ export async function fetchRepository(order: GitOrder, signal: AbortSignal): Pro
   }
 }
 
-/** An address such as `https://home:TOKEN@git.example/ops` has one in it. */
+/** Strips credentials from URLs such as `https://home:TOKEN@git.example/ops`. */
 function withoutPassword(text: string): string {
   return text.replaceAll(/(?<=https?:\/\/)[^\s/@]+@/g, '');
 }
 
-/** Git asks it only when the server wants a password, and never stores the answer. */
+/** A credential helper. Git calls it only when the server asks for a password, and never stores the answer. */
 export function passwordHelper({
   username,
   password,
@@ -93,7 +93,7 @@ export function passwordHelper({
   const helper = '!f() { echo "username=$ICHOR_GIT_USER"; echo "password=$ICHOR_GIT_PASSWORD"; }; f';
   return {
     GIT_CONFIG_COUNT: '2',
-    // An empty one takes away those of the user, which would store it.
+    // An empty value disables the user's helpers, which would store the password.
     GIT_CONFIG_KEY_0: 'credential.helper',
     GIT_CONFIG_VALUE_0: '',
     GIT_CONFIG_KEY_1: 'credential.helper',
@@ -122,7 +122,7 @@ async function sshSettings(
   const socket = join(folder, 'agent');
   const agent = spawn('ssh-agent', ['-D', '-a', socket], { env: { ...env }, stdio: ['ignore', 'pipe', 'ignore'] });
   agents.end = () => agent.kill();
-  // It prints where it listens as soon as it does.
+  // ssh-agent prints its socket path once it is listening.
   await new Promise<void>((resolve, reject) => {
     agent.stdout.once('data', () => resolve());
     agent.once('error', () => reject(new Error('there is no `ssh-agent` on the PATH, which `sshKey` needs')));
@@ -139,7 +139,7 @@ interface Call {
   readonly input?: string;
 }
 
-/** Resolves with what the program prints, and rejects with its last complaint. */
+/** Resolves with the program's output, or rejects with its last error message. */
 export function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
   return new Promise((resolve, reject) => {
     // `causeIn` reads Git's English messages.
@@ -147,7 +147,7 @@ export function run(program: string, args: readonly string[], { env, signal, inp
     let [out, said] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
     child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-1_000)));
-    // One that ends without reading says why on its own.
+    // If the program exits without reading its input, stderr has the reason.
     child.stdin.on('error', () => undefined);
     child.stdin.end(input);
     child.on('error', (reason) => {

@@ -9,7 +9,7 @@ export interface ChartOrder extends ChartSource {
   readonly version: string | undefined;
 }
 
-/** What a chart will install. It is rendered without `lookup`, so the content of its Secrets is not final. */
+/** The objects that a chart will install. They are rendered without `lookup`, so Secret contents are not final. */
 export interface ChartPreview {
   /** The chart's `crds/` folder, which Helm never upgrades. */
   readonly crds: readonly Manifest[];

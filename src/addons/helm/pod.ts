@@ -34,7 +34,7 @@ const ACCOUNT_FILES = '/var/run/secrets/kubernetes.io/serviceaccount';
 const PAUSE_MS = 1_000;
 const REMOVAL_MS = 10_000;
 
-/** In the order of their removal: the rights go first. */
+/** Listed in removal order, permissions first. */
 const PARTS: readonly ObjectAddress[] = [
   { apiVersion: `${RBAC}/v1`, plural: 'clusterrolebindings', name: NAME },
   ...['serviceaccounts', 'secrets', 'pods'].map((plural) => ({ apiVersion: 'v1', plural, ...PLACE })),
@@ -140,7 +140,7 @@ function podOf(command: HelmCommand, image: string): Manifest {
   });
 }
 
-/** Only a rendering is printed. It is packed, so that a large chart fits into one log file, and its Secrets are left out. */
+/** Prints only the output of `helm template`: without Secret data, and compressed so that a large chart fits into one log file. */
 export const POD_SCRIPT = `cd "$(mktemp -d)"
 ${SAME_PATCHES}
 helm "$@" < "$VALUES" > output 2> errors || { tail -c 1500 errors; exit 1; }

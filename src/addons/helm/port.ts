@@ -5,13 +5,13 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { ChartSource } from '../recipe.ts';
 
 export interface HelmCommand {
-  /** Other users of a computer can read them, so they hold neither values nor the cluster's credentials. */
+  /** Arguments are visible to other local users, so they contain neither values nor cluster credentials. */
   readonly args: readonly [verb: 'template' | 'show' | 'upgrade' | 'rollback' | 'uninstall', ...string[]];
   /** The chart that the arguments name. Its values go to standard input. */
   readonly source?: ChartSource;
 }
 
-/** Resolves with the standard output. Fails with `not-found` where there is no Helm. */
+/** Resolves with the standard output. Fails with `not-found` if Helm is not installed. */
 export type Helm = (command: HelmCommand, session: KubernetesSession, signal: AbortSignal) => Promise<string>;
 
 /** Helm's own `--timeout` applies to each hook, and is shorter. */

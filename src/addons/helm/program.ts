@@ -26,7 +26,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export interface ApiAccess {
   readonly socket: KubernetesTarget;
   readonly credentials: KubernetesCredentials;
-  /** The URL of the proxy that leads there, with its login. */
+  /** The URL of the proxy to the API server, including credentials. */
   readonly proxy?: string | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface HelmOptions {
 const NOT_FOUND = 127;
 const CREDENTIAL_API = 'client.authentication.k8s.io/v1';
 
-/** Ends Helm when descriptor 3 closes. That also happens when Ichor is killed, so no Helm works on beside the next run. */
+/** Kills Helm when descriptor 3 closes. That also happens when Ichor is killed, so no orphaned Helm overlaps with the next run. */
 const SUPERVISOR = `command -v helm >/dev/null || exit ${NOT_FOUND}
 ${SAME_PATCHES}
 exec 4<&0
@@ -80,7 +80,7 @@ function kubeconfigFor({ host }: KubernetesTarget, { socket, credentials, proxy 
   );
 }
 
-/** The user's logins and proxy for repositories stay. Variables that choose another cluster or storage, or print values, do not. */
+/** Keeps the user's repository logins and proxy. Drops variables that select another cluster or storage, or print values. */
 function environmentFor(env: Environment, access: ApiAccess | undefined): Environment {
   const kept = Object.fromEntries(
     Object.entries(env).filter(([name]) => !/^HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)/.test(name)),
@@ -111,7 +111,7 @@ async function run(
   });
   const stop = (): void => void child.stdio[3]?.destroy();
   limit.addEventListener('abort', stop, { once: true });
-  // A Helm that ends without reading its values says why by itself.
+  // If Helm exits without reading its values, stderr has the reason.
   child.stdin.on('error', () => undefined).end(kubernetesYaml(command.source?.values ?? {}));
   const [output, errors, status] = await Promise.all([
     text(child.stdout),

@@ -1,4 +1,4 @@
-/** What Ichor reads from Helm's release records, and the few changes to them for which Helm has no command. */
+/** Reads Helm's release records, and makes the few edits for which Helm has no command. */
 import { createMemo } from '../../base/once.ts';
 import type { Fields } from '../../base/record.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
@@ -19,7 +19,7 @@ export function isImitated({ secret }: HelmRelease): boolean {
   return secret.metadata.annotations?.[ADDON_ANNOTATION] !== undefined;
 }
 
-/** Where the release's Secrets are. */
+/** The release's name and the namespace of its Secrets. */
 export function storageOf({ name, namespace, secret }: HelmRelease): ObjectPlace {
   return { name, namespace: secret.metadata.namespace ?? namespace };
 }

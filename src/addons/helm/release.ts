@@ -1,4 +1,4 @@
-/** Brings a Helm release to the wanted state, or removes it. Killed anywhere and run again, the result is the same. */
+/** Installs, upgrades or removes a Helm release. Safe to rerun after a kill at any point. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { listField } from '../../base/record.ts';
 import { claimObject, markedRelease, withHelmMarks } from '../../kubernetes/addons/claim.ts';
@@ -66,7 +66,7 @@ async function provideNamespace(name: string, { session: { objects: server }, si
   await server.apply(address, namespace, { manager: FIELD_MANAGER, force: false }, { signal });
 }
 
-/** Gives existing objects to the release, and protects those with data that it drops. Returns the keys of those that are new to Helm. */
+/** Adopts existing objects into the release, and protects dropped objects that hold data. Returns the keys of objects that are new to Helm. */
 async function prepareObjects(
   upgrade: Upgrade,
   place: ObjectPlace,
@@ -103,7 +103,7 @@ async function recover(order: ChartOrder, place: ObjectPlace, run: HelmRun): Pro
   const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
   if (latest === undefined || latest === deployed) return;
   const info = map(latest.record, 'info');
-  // As an upgrade, a first install would run the wrong hooks.
+  // Retrying a first install as an upgrade would run the wrong hooks.
   if (latest.revision === 1 || latest.status.startsWith('uninstall'))
     return removeRecords(session.objects, place, signal);
   if (latest.status !== 'failed')

@@ -1,4 +1,4 @@
-/** Certificates in the cluster: those of kubelets that wait for a signature, and cert-manager's. */
+/** Checks for unsigned kubelet certificate requests, and for cert-manager certificates that are not ready. */
 import { stateOf } from '../../kubernetes/addons/state.ts';
 import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
@@ -25,7 +25,7 @@ export const certificates: HealthCheck = {
         return state.kind === 'current' ? [] : [`Certificate ${namespace}/${name}: ${state.why}`];
       });
       if (unsigned.length + issued.length === 0)
-        return skipped('no kubelet waits for one, and there is no cert-manager');
+        return skipped('no kubelet waits for a certificate, and there is no cert-manager');
       const evidence = [...unsigned.map((user) => `${user} waits for a serving certificate`), ...late];
       if (unsigned.length > 0)
         return waiting(

@@ -1,4 +1,4 @@
-/** Each component of the Kubernetes control plane has a ready pod on every control plane, by Kubernetes' account. */
+/** Kubernetes reports a ready pod of each control plane component on every control plane. */
 import { isTrue } from '../../kubernetes/port.ts';
 import { failed, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';

@@ -1,4 +1,4 @@
-/** CoreDNS, where there is one, is ready. Its pods need a CNI. */
+/** CoreDNS, if installed, is ready. Its pods need a CNI. */
 import { failed, skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { isTrue } from '../../kubernetes/port.ts';

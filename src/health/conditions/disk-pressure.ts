@@ -1,6 +1,6 @@
 /**
- * No node runs full, or did within the last hour. Where one does, the chain is told: the image that was pulled, the kubelet that evicts, Longhorn
- * that then uses none of the node's disks; and what helps.
+ * No node is out of disk, or was within the last hour. Otherwise reports the fix and the chain of events: the image pull, the kubelet's
+ * evictions, and Longhorn dropping the node's disks.
  */
 import { bothUnits } from '../../base/byte-size.ts';
 import { plural } from '../../base/plural.ts';
@@ -19,7 +19,7 @@ export const diskPressure: HealthCheck = {
   check: (input) =>
     askKubernetes(input, async (session) => {
       const options = { signal: input.signal };
-      // One after the other: the conditions of a stage are asked side by side, and each call at the same time takes a connection.
+      // Call sequentially: a stage's conditions already run in parallel, and each concurrent call takes a connection.
       const nodes = await session.nodes(options);
       const evictions = (await session.events({ kind: 'Node' }, options)).filter(isOfDisk);
       const full = nodes.filter((node) => isPressed(node) || evictions.some(({ object }) => object.name === node.name));
@@ -47,13 +47,13 @@ export const diskPressure: HealthCheck = {
     }),
 };
 
-/** The kubelet evicts for want of memory and processes as well (pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/events). */
+/** The kubelet also evicts under memory and PID pressure (pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/events). */
 function isOfDisk({ reason, message }: KubernetesEvent): boolean {
   if (reason === 'EvictionThresholdMet') return /ephemeral-storage|inodes/.test(message);
   return reason === 'FreeDiskSpaceFailed' || reason === 'ImageGCFailed';
 }
 
-/** Begun again and again, and not ended as often: a container that crashes pulls its image anew, too, and gets it each time. */
+/** True if a repeated pull started more often than it finished. A crashing container also pulls repeatedly, but succeeds each time. */
 function isInVain(pull: KubernetesEvent, pulled: readonly KubernetesEvent[]): boolean {
   const ends = pulled.filter(
     ({ object, message }) =>
@@ -69,7 +69,7 @@ function byCount(left: KubernetesEvent, right: KubernetesEvent): number {
 interface FullNode {
   readonly node: KubernetesNode;
   readonly evictions: readonly KubernetesEvent[];
-  /** Of the pulls that come to nothing there, the one that was begun most often. */
+  /** The failing pull that was started most often on this node. */
   readonly pull: KubernetesEvent | undefined;
   readonly longhorn: LonghornNode | undefined;
   readonly ephemeralBytes?: bigint;
@@ -79,7 +79,7 @@ function isPressed(node: KubernetesNode): boolean {
   return isTrue(node.conditions, 'DiskPressure');
 }
 
-/** Undefined when the node does not report it: other conditions report that. */
+/** Undefined if the node does not report the size; other conditions cover that case. */
 async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<bigint | undefined> {
   const spec = input.nodes.find(
     (candidate) =>
@@ -105,7 +105,7 @@ function remedyOf({ pull, ephemeralBytes }: FullNode): string {
       ephemeralBytes === undefined
         ? ''
         : `; EPHEMERAL has ${bothUnits(ephemeralBytes)}, enough for one of ${bothUnits(imageRoom(ephemeralBytes).largestImageBytes)}`;
-    return `an image is there twice until it is unpacked${room}. Give the node a larger disk, or EPHEMERAL more of it`;
+    return `an image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
   }
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return `let its kubelet clear unused images in time (${thresholds.join(', ')}), and check what else fills /var`;

@@ -1,4 +1,4 @@
-/** EPHEMERAL is as large as an install disk of the least size leaves it. */
+/** EPHEMERAL is at least as large as on the smallest supported install disk. */
 import { INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { HealthCheck } from '../check.ts';
 import { everyNode } from '../every-node.ts';
@@ -6,7 +6,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 
 const MIB = 2 ** 20;
-/** EFI, META, STATE and the table, as Talos' own health check subtracts them (`pkg/cluster/check`). */
+/** Subtracts EFI, META, STATE and the partition table, as Talos' own health check does (`pkg/cluster/check`). */
 const EPHEMERAL_MIN_BYTES = Number(INSTALL_DISK_MIN_BYTES) - (2101 + 100 + 1 + 10) * MIB;
 
 export const diskSizes: HealthCheck = {
@@ -21,6 +21,6 @@ export const diskSizes: HealthCheck = {
       if (size === 0) return 'EPHEMERAL has no size yet';
       return size >= EPHEMERAL_MIN_BYTES
         ? undefined
-        : `EPHEMERAL has ${Math.round(size / MIB)} MiB, needed are ${EPHEMERAL_MIN_BYTES / MIB} MiB`;
+        : `EPHEMERAL has ${Math.round(size / MIB)} MiB, but needs ${EPHEMERAL_MIN_BYTES / MIB} MiB`;
     }),
 };

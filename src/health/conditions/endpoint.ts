@@ -1,6 +1,6 @@
 /**
- * The address by which clients reach the Kubernetes API: who holds it, and whether it answers. From here it may be out of reach for reasons of the
- * network, so that it fails no run.
+ * Checks who holds the Kubernetes API endpoint, and whether it answers. Never fails a run, since the endpoint may be unreachable only from
+ * this computer.
  */
 import { messageOf } from '../../base/errors.ts';
 import { BALANCER_HINT, balancerProblems, type BalancerLook } from '../../kubernetes/balancer-look.ts';
@@ -19,7 +19,7 @@ export const endpoint: HealthCheck = {
     askKubernetes(input, async (own) => {
       const { host, port, outside } = input.cluster.endpoint;
       if (input.openEndpoint === undefined) return skipped('not asked');
-      if (own.target.host === host) return succeeded(`${host} is a control plane of its own, and answers`);
+      if (own.target.host === host) return succeeded(`${host} is itself a control plane, and answers`);
       const isVip = host === input.cluster.network.vip;
       const holders = isVip ? await holdersOf(host, input) : [];
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
@@ -30,7 +30,7 @@ export const endpoint: HealthCheck = {
         );
       if (holders.length > 1)
         return waiting(
-          `${holders.join(' and ')} both have the VIP ${host}: clients reach now one, now the other`,
+          `${holders.join(' and ')} both have the VIP ${host}: clients may reach either of them`,
           evidence,
         );
       const session = input.openEndpoint();
@@ -65,7 +65,7 @@ const FAILURES: readonly (readonly [RegExp, ClientFailure])[] = [
   [/CERT|SIGNATURE|ERR_SSL|EPROTO/, 'certificate'],
 ];
 
-/** Goes by Node's error code. An error that was made from a reply has no cause. */
+/** Classifies by the Node.js error code. An error built from a server reply has no cause. */
 function failureOf(reason: unknown): ClientFailure {
   const cause = reason instanceof Error ? reason.cause : undefined;
   if (cause === undefined) return 'answer';
@@ -73,7 +73,7 @@ function failureOf(reason: unknown): ClientFailure {
   return FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'silent';
 }
 
-/** A run that waits for nodes asks again and again: then the balancer itself is enough. */
+/** Backends are read only in a thorough check. A run that polls for nodes only needs the balancer to answer. */
 function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerLook | undefined> {
   const open = nodes.flatMap((node) => (node.kind === 'open' ? [[node.spec.name, node.address] as const] : []));
   return isThorough === true && readBalancer !== undefined ? readBalancer(new Map(open)) : Promise.resolve(undefined);

@@ -1,4 +1,4 @@
-/** The etcd service runs and calls itself healthy on every control plane. */
+/** The etcd service runs and reports healthy on every control plane. */
 import type { HealthCheck } from '../check.ts';
 import { controlPlaneNodes, everyNode } from '../every-node.ts';
 

@@ -30,7 +30,7 @@ export const etcdMembers: HealthCheck = {
 async function check(input: HealthInput): Promise<Verdict> {
   const planes = controlPlaneNodes(input);
   const nodes = planes.filter(({ kind }) => kind === 'open');
-  // Without a majority no member answers this question.
+  // Members cannot be listed without quorum.
   if (nodes.length <= planes.length / 2) return notAsked(ALL_ANSWER);
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
@@ -57,7 +57,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   return judge(input, first, evidence);
 }
 
-/** A learner answers no such question. */
+/** A learner refuses to list members. */
 async function membersOn({ session }: OpenNode, signal: AbortSignal): Promise<readonly EtcdMember[] | 'learner'> {
   try {
     return await session.etcdMemberList({ local: true }, { signal, timeoutMs: ETCD_ANSWER_MS });
@@ -80,13 +80,13 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
   );
   if (stranger)
     return failed(
-      `member ${stranger.hostname || stranger.peerUrls.join(', ')} is no control plane of the file`,
+      `member ${stranger.hostname || stranger.peerUrls.join(', ')} is not a control plane in the cluster file`,
       evidence,
     );
   const silent = silentIn(planes);
   if (silent.length > 0 && members.length <= planes.length) return leftOpen(silent, planes.length, evidence);
   if (members.length !== planes.length)
-    return failed(`etcd has ${members.length} members, the file ${planes.length} control planes`, evidence);
+    return failed(`etcd has ${members.length} members, but the file has ${planes.length} control planes`, evidence);
   return succeeded(counted(members.length, 'voter'), evidence);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Every service that an extension brings runs. The trap: the extension is in the image and nobody gave it its document; the
- * service waits, and the node's boot never ends.
+ * Every extension service runs. A common mistake is an extension without its config document: the service waits, and the node never finishes
+ * booting.
  */
 import { findExtension } from '../../catalog/extensions/extensions.ts';
 import { servicesOfExtension } from '../../catalog/probes/derived.ts';

@@ -1,6 +1,6 @@
 /**
- * The kernel got every firmware that it asked for (a network card without its firmware was seen in the kernel log alone). What is
- * missing is told with the extension that has it, and is no failure: the device may be one that nobody uses.
+ * The kernel found all firmware that it requested; a network card's missing firmware may show only in the kernel log. Missing firmware is
+ * reported with the extension that provides it, and is not a failure, since the device may be unused.
  */
 import { isContainer } from '../../catalog/platforms.ts';
 import { findMissingFirmware, type MissingFirmware } from '../../catalog/firmware.ts';

@@ -1,4 +1,4 @@
-/** The state that Argo CD and Flux report about the objects that they sync. They must repair it, so problems are reported and fail no run. */
+/** The sync status reported by Argo CD and Flux. Problems are theirs to repair, so they are reported but fail no run. */
 import { objectText } from '../../kubernetes/addons/manifests.ts';
 import { stateOf } from '../../kubernetes/addons/state.ts';
 import type { LiveObject, ObjectSelection } from '../../kubernetes/port.ts';
@@ -11,7 +11,7 @@ const KINDS = [
   { apiVersion: 'helm.toolkit.fluxcd.io/v2', plural: 'helmreleases' },
 ] as const;
 
-/** Only named when they fail: a Kustomization says no more than that its source is missing. */
+/** Sources are listed only when they fail, since a Kustomization reports just that its source is missing. */
 const SOURCES = ['gitrepositories', 'ocirepositories', 'helmrepositories'].map((plural) => ({
   apiVersion: 'source.toolkit.fluxcd.io/v1',
   plural,

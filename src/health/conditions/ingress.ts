@@ -1,11 +1,11 @@
-/** How clients get in: whether LoadBalancer services have an address, and the one that was asked for, and whether Gateways are programmed. */
+/** LoadBalancer Services have their requested addresses, and Gateways are programmed. */
 import { stateOf } from '../../kubernetes/addons/state.ts';
 import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 
-/** Where load balancers read which address a service is to have: Cilium, MetalLB, and the field that Kubernetes has deprecated. */
+/** The Cilium and MetalLB annotations that pin a Service's address, like the deprecated `loadBalancerIP` field. */
 const PINS = [
   'lbipam.cilium.io/ips',
   'io.cilium/lb-ipam-ips',
@@ -29,7 +29,7 @@ export const ingress: HealthCheck = {
       const seen = [...balanced.map(serviceState), ...gateways.map(gatewayState)];
       const evidence = seen.map(({ line }) => line);
       const trouble = seen.find(({ isLate }) => isLate);
-      if (trouble === undefined) return succeeded(`${seen.length} of ${seen.length} have one`, evidence);
+      if (trouble === undefined) return succeeded(`${seen.length} of ${seen.length} have an address`, evidence);
       return waiting(`${trouble.line} (\`kubectl get services,gateways -A\` shows them)`, evidence);
     }),
 };
@@ -51,7 +51,7 @@ function serviceState(service: LiveObject): Seen {
   if (addresses.length === 0) return { line: `${name} has no address`, isLate: true };
   const missing = pinned.filter((address) => !addresses.includes(address));
   if (missing.length > 0)
-    return { line: `${name} has ${addresses.join(', ')} and is to have ${missing.join(', ')}`, isLate: true };
+    return { line: `${name} has ${addresses.join(', ')} but should have ${missing.join(', ')}`, isLate: true };
   return { line: `${name} has ${addresses.join(', ')}`, isLate: false };
 }
 

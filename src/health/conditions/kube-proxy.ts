@@ -1,4 +1,4 @@
-/** kube-proxy, where there is one, runs on as many nodes as it should. */
+/** kube-proxy, if installed, is ready on all its nodes. */
 import { failed, skipped, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { lackingOnSilent } from '../part-verdict.ts';

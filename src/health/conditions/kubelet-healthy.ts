@@ -1,4 +1,4 @@
-/** The kubelet runs and calls itself healthy on all nodes (Talos itself asks control planes only). */
+/** The kubelet runs and reports healthy on all nodes (Talos itself checks only control planes). */
 import type { HealthCheck } from '../check.ts';
 import { everyNode } from '../every-node.ts';
 

@@ -41,7 +41,7 @@ interface Found {
   readonly problem: NodeProblem;
 }
 
-/** One cause is one line, on however many nodes. No run fails for a label, and none waits for an alarm to go. */
+/** Reports each cause once for all its nodes. A label problem fails no run, and no run waits for an etcd alarm to clear. */
 function verdictOf({ node, problem }: Found, all: readonly Found[], evidence: readonly string[]): Verdict {
   const alike = all.filter((other) => other.problem.message === problem.message).map((other) => other.node);
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');

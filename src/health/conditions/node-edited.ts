@@ -1,4 +1,4 @@
-/** Nodes carry what their machines' configs say and nothing that a person set past them: such edits do not last. */
+/** Node objects match their machine configs and have no manual edits, which would not last. */
 import { counted } from '../../base/plural.ts';
 import { compareNodeKeys, readNodeKeys } from '../../observe/facts/node-keys.ts';
 import { wantedIp } from '../../spec/model.ts';
@@ -29,7 +29,7 @@ export const nodeEdited: HealthCheck = {
       if (unasked[0] !== undefined) return failed(unasked[0], unasked);
       const texts = answers.flatMap((answer) => (answer.kind === 'asked' ? answer.value : []));
       const [first] = texts;
-      // Nothing is broken by it: no run fails for a label.
+      // A manual edit breaks nothing, so it fails no run.
       if (first !== undefined)
         return waiting(
           texts.length === 1 ? first.message : `${first.message} (and ${texts.length - 1} more)`,

@@ -1,4 +1,4 @@
-/** All Nodes are Ready. With `cni: none` they wait for the CNI that the operator brings: no failure, and said so. */
+/** All Nodes are Ready. With `cni: none`, Nodes that wait for the user's CNI are reported as waiting, not failed. */
 import { isTrue, type KubernetesNode } from '../../kubernetes/port.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';

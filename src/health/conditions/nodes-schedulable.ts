@@ -1,4 +1,4 @@
-/** No Node is cordoned. A run does not wait for a cordon that its owner has put there. */
+/** No Node is cordoned. A run does not wait for a Node that the user has cordoned. */
 import { counted } from '../../base/plural.ts';
 import { isCordonedByOwner } from '../../kubernetes/drain/cordon.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';

@@ -1,4 +1,4 @@
-/** The conditions about what images, hardware and features promise: those of this cluster's spec. */
+/** Builds the checks for the images, hardware and features in the cluster spec. */
 import { findHardware } from '../../catalog/hardware/hardware.ts';
 import { probesOfFeature, probesOfHardware } from '../../catalog/probes/parts.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -13,7 +13,7 @@ import { firmware } from './firmware.ts';
 import { imageContent } from './image-content.ts';
 import { promiseCheck, type ClusterFacts, type Promised } from './promises.ts';
 
-/** Made for one look: all of them share what is read of a node. */
+/** The checks share cached node reads, so build them anew for each health evaluation. */
 export function partChecks(input: HealthInput): readonly HealthCheck[] {
   const nodes = lookedAtNodes(input.signal);
   const cluster = clusterFacts(input);
@@ -62,7 +62,7 @@ function installationOf({ name, files, addon }: FeatureDefinition): string {
     return `\`features: {${name}: {install: true}}\` lets Ichor install it`;
   return files === undefined
     ? `Ichor checks it, but does not install it; \`ichor explain ${name}\` says what it is`
-    : `\`ichor export feature ${name}\` writes what it is installed with`;
+    : `\`ichor export feature ${name}\` writes the files to install it`;
 }
 
 function clusterFacts({ kubernetes, signal }: HealthInput): ClusterFacts {

@@ -1,4 +1,4 @@
-/** The network plugin that runs, and whether its agent is ready. That nodes are not Ready without it is a condition of its own. */
+/** The CNI agent is ready. A separate condition reports nodes that are not Ready for lack of a CNI. */
 import { networkAgents } from '../../kubernetes/addons/observe.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
@@ -13,7 +13,7 @@ export const podNetwork: HealthCheck = {
       const agents = await networkAgents(objects, { signal: input.signal });
       const evidence = agents.map(({ object, why }) => `${object}: ${why ?? 'ready'}`);
       const [first] = agents;
-      if (first === undefined) return skipped('no network plugin that Ichor knows runs');
+      if (first === undefined) return skipped('no known network plugin is running');
       const trouble = agents.find(({ isReady }) => !isReady);
       if (trouble === undefined)
         return succeeded(`${agents.map(({ product }) => product).join(', ')} is ready`, evidence);

@@ -1,7 +1,4 @@
-/**
- * One hardware name or feature of the spec, on all nodes that should have it: checks the proofs from the catalogue on each node and in the
- * cluster.
- */
+/** Checks one hardware profile or feature by running its catalogue probes on each of its nodes and in the cluster. */
 import { keyOf } from '../../catalog/kernel-args/kernel-args.ts';
 import {
   describeProbe,
@@ -30,9 +27,9 @@ import type { LookedAtNodes } from '../probes/looked-at.ts';
 export interface Promised {
   readonly kind: 'hardware' | 'feature';
   readonly name: string;
-  /** Instruction for its part in the cluster, which Ichor does not install. */
+  /** How to install the in-cluster component, if Ichor does not. */
   readonly installation?: string;
-  /** Nodes that should have it, with the proofs on each. */
+  /** The nodes that should have the hardware or feature, each with its probes. */
   readonly nodes: readonly { readonly spec: NodeSpec; readonly probes: readonly Probe[] }[];
 }
 
@@ -48,7 +45,7 @@ export function promiseCheck(promised: Promised, nodes: LookedAtNodes, cluster: 
     title: `${promised.kind} ${promised.name}`,
     stage: 'parts',
     async check(input) {
-      // That Kubernetes does not answer is a condition of its own.
+      // A separate condition reports an unreachable Kubernetes API.
       const isAskable = (probe: Probe): boolean => input.kubernetes.kind === 'open' || !needsKubernetes(probe);
       const asked = promised.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
       const perNode = await Promise.all(asked.map((node) => askOne(node, input, { nodes, cluster })));
@@ -72,7 +69,7 @@ export function promiseCheck(promised: Promised, nodes: LookedAtNodes, cluster: 
   };
 }
 
-/** Facts about the cluster that all promises share. */
+/** Cluster facts shared by all hardware and feature checks. */
 export interface ClusterFacts {
   /** The Node object of a node of the spec, or why there is none. */
   nodeOf(node: HealthNode): Promise<KubernetesNode | string>;
@@ -93,7 +90,7 @@ async function askOne(
   const node = input.nodes.find((candidate) => candidate.spec.name === spec.name);
   const own = probes.filter((probe) => !isClusterProbe(probe) && isWanted(probe, spec));
   const answered = (answer: ProbeAnswer): Answered => ({ place: spec.name, answer });
-  // Another condition reports that it is silent.
+  // A separate condition reports an unreachable node.
   if (node === undefined || node.kind === 'closed') return [];
   const asked = {
     reader: nodes.readerOf(node),
@@ -111,7 +108,7 @@ function isNodeProbe(probe: Probe): probe is NodeProbe {
   return !isClusterProbe(probe) && probe.kind !== 'unseen';
 }
 
-/** Settings that the person has set or removed by hand are intended: they are not checked. */
+/** Settings that the user has overridden or removed are not checked. */
 function isWanted(probe: Probe, { image, patches }: NodeSpec): boolean {
   if (probe.kind === 'kernel-argument')
     return image.kernelArgs.includes(probe.argument) || !image.kernelArgs.map(keyOf).includes(keyOf(probe.argument));

@@ -1,4 +1,4 @@
-/** Each control plane runs the pods of the Kubernetes control plane, by the node's own account. */
+/** Each control plane reports that its Kubernetes static pods run. */
 import type { HealthCheck } from '../check.ts';
 import { controlPlaneNodes, everyNode } from '../every-node.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -15,11 +15,11 @@ export const staticPods: HealthCheck = {
       const pods = await readAll(node.session, staticPodStatusKind, { signal: input.signal });
       const problems = CONTROL_PLANE_COMPONENTS.flatMap((component) => {
         const pod = pods.find(({ id }) => id.startsWith(`kube-system/${component}`));
-        // Talos calls itself ready by these, and learns of a change up to 15 s after the Kubernetes API.
+        // Talos derives its own readiness from these statuses, which lag the Kubernetes API by up to 15 s.
         return pod === undefined ? `no ${component}` : pod.isReady ? [] : `${component} is not ready`;
       });
       if (problems.length > 0) return problems.join(', ');
-      // Its pod may have no probe.
+      // Ask the API server directly, since its pod may have no readiness probe.
       const why = await input.whyApiServerIsDown?.(node.address);
       if (why?.includes('ECONNREFUSED') === true) return 'kube-apiserver runs, and does not listen';
       return why === undefined ? undefined : `kube-apiserver runs, and is not ready: ${why}`;

@@ -1,4 +1,4 @@
-/** Storage classes, whose they are, and claims that wait for a volume. */
+/** Reports storage classes, their owners, and unbound claims. */
 import { ownerOf, ownerText } from '../../kubernetes/addons/owner.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
@@ -47,7 +47,7 @@ export const storage: HealthCheck = {
     }),
 };
 
-/** Some classes make the volume once a pod uses the claim: the scheduler then notes its node on the claim. */
+/** Some classes provision a volume only once a pod uses the claim. The scheduler then annotates the claim with the node. */
 function awaitsPod(claim: LiveObject, classes: readonly LiveObject[]): boolean {
   if (claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined) return false;
   const wanted = text(map(claim, 'spec'), 'storageClassName');

@@ -11,7 +11,7 @@ export const talosApi: HealthCheck = {
   stage: 'talos-api',
   isBasis: true,
   async check(input) {
-    // Any answer will do: another condition needs this one as well.
+    // Any request would do. Another condition needs the machine status anyway.
     const answers = await askEach(input, input.nodes, ({ session }) =>
       readOne(session, machineStatusKind, undefined, { signal: input.signal }),
     );

@@ -20,7 +20,7 @@ export const versionSkew: HealthCheck = {
         return why === undefined ? [] : [`${node.name}: ${why}`];
       });
       const [first] = problems;
-      // No failure: the run that brings such a node up to date must not wait for it.
+      // Not a failure, or it would block the run that upgrades the node.
       return first === undefined
         ? succeeded(`the API server has ${gitVersion}`)
         : waiting(withMore(first, problems.length), problems);

@@ -1,4 +1,4 @@
-/** Every volume that a node is to have is ready; user volumes are mounted as well. */
+/** Every configured volume is ready, and user volumes are also mounted. */
 import type { NodeSpec } from '../../spec/model.ts';
 import { skipped, type HealthCheck, type OpenNode } from '../check.ts';
 import { everyNode } from '../every-node.ts';
@@ -25,7 +25,7 @@ async function problemOf(node: OpenNode, signal: AbortSignal): Promise<string | 
   ]);
   const known = new Map(statuses.map((status) => [status.id, status]));
   const mounted = new Set(mounts.map(({ volume }) => volume));
-  // Those that the spec declares, and those that a patch has brought along.
+  // Check the volumes in the spec, and those added by patches.
   const ids = new Set([
     ...declaredIds(node.spec),
     ...[...known.keys()].filter((id) => /^(?:EPHEMERAL$|[ursex]-)/.test(id)),

@@ -9,7 +9,7 @@ import { warningOf, type KubernetesSource } from './kubernetes.ts';
 import { conditionOf, nameOf, titleOf } from './object-fields.ts';
 
 const MOST_DRY_RUNS = 30;
-/** A webhook has at most 30 seconds, and only then does the API server name it. */
+/** A webhook may take 30 seconds to time out, and only then does the API server name it. */
 const DRY_RUN_MS = 33_000;
 const SAMPLE = { name: 'ichor-dry-run', namespace: 'default' };
 const SAMPLES: readonly Manifest[] = [
@@ -17,7 +17,7 @@ const SAMPLES: readonly Manifest[] = [
   { apiVersion: 'v1', kind: 'Pod', metadata: SAMPLE, spec: { containers: [{ name: 'test', image: 'busybox' }] } },
 ];
 
-/** Tries a pod of each workload of kube-system, and of one workload in other namespaces. */
+/** Dry-runs a pod for every workload in kube-system, and for one workload in each other namespace. */
 export async function readRefusals(source: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const [all, events] = await Promise.all([
     source.list('deployments', 'daemonsets', 'statefulsets'),
@@ -34,7 +34,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
       failures.findLast((event) => event.object === object)?.message;
     return message === undefined ? [] : [{ object, message, by: 'controller' }];
   });
-  // A StatefulSet's template is no valid pod without its claims.
+  // A StatefulSet's template is not a valid pod without its claims.
   const candidates = workloads.filter(
     (one) => one.kind !== 'StatefulSet' && !reported.some(({ object }) => object === titleOf(one)),
   );
@@ -58,7 +58,7 @@ function lacksPods(workload: LiveObject): boolean {
   return Number(valueAt(workload, 'status', key) ?? 0) < wantedPods(workload);
 }
 
-/** It names an owner, since some policies refuse pods without one. */
+/** The pod gets an owner reference, since some policies refuse pods without one. */
 function podOf({ apiVersion, kind, metadata: { name, namespace = 'default', uid }, spec }: LiveObject): Manifest {
   const ownerReferences = [
     { apiVersion, kind: kind === 'Deployment' ? 'ReplicaSet' : kind, name, uid, controller: true },
@@ -104,7 +104,7 @@ const SERVICE_NEEDS = [
   'watch endpointslices.discovery.k8s.io',
 ];
 
-/** By user. */
+/** Required permissions, keyed by user. */
 const CONTROL_PLANE_NEEDS = {
   'system:kube-scheduler': ['watch pods', 'watch nodes', 'create pods/binding'],
   'system:kube-controller-manager': ['watch pods', 'create serviceaccounts/token'],

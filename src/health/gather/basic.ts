@@ -16,7 +16,7 @@ import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
 import { readNodeState } from './node-state.ts';
 
-/** What is read outside the nodes. */
+/** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
   readonly backups?: BackupEvidence['listed'] | undefined;
   readonly certificates: readonly Expiry[];
@@ -27,7 +27,7 @@ export interface Observed extends Pick<Evidence, 'conditions' | 'findings' | 'ru
   readonly upkeep?: Upkeep | undefined;
 }
 
-/** Goes on wherever something does not answer, and lists that under `unread`. */
+/** Continues past failed reads, and lists them under `unread`. */
 export async function gatherBasics(
   input: HealthInput,
   { observation, upkeep, ...observed }: Observed,

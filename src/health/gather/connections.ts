@@ -12,7 +12,7 @@ const FIRST = { count: 3, gapMs: 1_500 };
 /** A lost packet is sent again after 200 ms, so only close samples show it. They are taken if the first ones saw a retransmission. */
 const CLOSE = { count: 30, gapMs: 200 };
 
-/** The DNS query also makes the node ask for its gateway, so the ARP table is read last. */
+/** The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
 export async function readConnections(source: Source): Promise<Partial<NodeReadings>> {
   const before = await readProc(source, 'net/snmp');
   const [{ failure = '' }, first] = await Promise.all([queryDns(source, source.clock.now()), sample(source, FIRST)]);

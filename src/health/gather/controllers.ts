@@ -21,7 +21,7 @@ export async function readLeases({ list, now }: KubernetesSource): Promise<Parti
       .flatMap((pod) => listAt(pod, 'spec', 'containers'))
       .flatMap((one) => [...textsAt(one, 'command'), ...textsAt(one, 'args')]);
   const renewedAt = (lease: LiveObject): number => writtenAt(lease) || timeAt(lease, 'spec', 'renewTime');
-  // Some Lease is renewed every few seconds, so a wrong clock of this computer makes none look old.
+  // Measure ages against the newest Lease, renewed every few seconds, so that a wrong local clock does not make Leases look stale.
   const newest = Math.min(now, Math.max(0, ...all.map(renewedAt)));
   return {
     settledMs: newest - Math.max(0, ...planes.map(startedAt)),
@@ -63,7 +63,7 @@ export async function readBacklog({ list, now }: KubernetesSource): Promise<Part
 export async function readDeletions({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const objects = await list('namespaces', 'nodes', 'services', 'deployments', 'daemonsets', 'statefulsets', 'pods');
   const dueAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'deletionTimestamp');
-  // What owns or contains a pod waits for the pod's grace period.
+  // A pod's owner and namespace wait for the pod's grace period.
   const waitsForPods = new Set(objects.filter((one) => dueAt(one) > now).map(({ metadata }) => metadata.namespace));
   const deletions = objects
     .filter(
@@ -124,7 +124,7 @@ export async function readKubelets({ list, session, signal }: KubernetesSource):
       ),
   );
   const kubeletErrors = (await Promise.all(answers)).flat();
-  // If the API server itself has gone meanwhile, the errors say nothing about the kubelets.
+  // If the API server has gone down meanwhile, the errors say nothing about the kubelets.
   if (kubeletErrors.length > 0) await session.ready({ signal });
   return { kubeletErrors };
 }

@@ -1,4 +1,4 @@
-/** Adds the sources that only the doctor reads to the evidence of `status`. Only a probe writes anything. It goes on wherever something does not answer. */
+/** Adds the doctor-only sources to the evidence of `status`, continuing past failed reads. Only the probe writes anything. */
 import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
@@ -23,7 +23,7 @@ export interface GatherParts {
     kubernetes(): KubernetesSession | undefined;
   };
   readonly clock: Clock;
-  /** About this computer's own files. */
+  /** Findings about local files. */
   readonly findings: readonly Finding[];
   /** Values that must not get into the evidence, besides those of the nodes' configs. */
   readonly secrets: readonly string[];
@@ -55,7 +55,7 @@ export async function gatherEvidence(basics: Evidence, parts: GatherParts, signa
     },
   };
   const limit = createLimiter(PARALLEL);
-  // Both at once, so that the nodes' tables show the API server's calls to the kubelets.
+  // Read both concurrently, so that the nodes' TCP tables show the API server's calls to the kubelets.
   const [nodes, kubernetes] = await Promise.all([
     Promise.all(basics.nodes.map((known) => limit.run(() => gatherNode(known, gathering)))),
     gatherKubernetes(gathering),

@@ -1,4 +1,4 @@
-/** Reads what Kubernetes knows of trouble: pods that do not run, warnings and budgets. */
+/** Reads failing pods, warning events and exhausted disruption budgets from Kubernetes. */
 import { optional } from '../../base/record.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
@@ -81,7 +81,7 @@ export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], no
   };
 }
 
-/** Logs of other namespaces are the users' own, and may hold anything. */
+/** Adds logs only for system pods, since users' logs may contain anything. */
 async function withLog(pod: TroubledPod, { podLog }: KubernetesSource): Promise<TroubledPod> {
   if (pod.node === undefined || !isSystem(pod.name)) return pod;
   return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name)).map(({ text }) => text)] };

@@ -1,4 +1,4 @@
-/** Gives the lines of a node's logs their times, and cuts them to what a diagnosis needs. */
+/** Timestamps a node's log lines, and filters them for diagnosis. */
 import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../evidence.ts';
 
@@ -7,7 +7,7 @@ const DATE = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)/;
 /** The kubelet's JSON. */
 const EPOCH_MS = /^\{"ts":(\d{13})/;
 
-/** Talos keeps its clock in UTC. A line without a time has that of the line before. */
+/** Talos logs in UTC. A line without a timestamp inherits the previous line's. */
 export function timed(lines: readonly string[]): readonly LogLine[] {
   let at = 0;
   return lines.map((line) => {
@@ -20,13 +20,13 @@ export function timed(lines: readonly string[]): readonly LogLine[] {
   });
 }
 
-/** machined logs every call to its API; the others say what goes well. */
+/** Matches routine lines: machined's log of API calls, and info or debug output. */
 const ROUTINE =
   /\[\/[\w.]+\/\w+\]|\/authz\/|"level":"(?:info|debug)"|"v":\d+[,}]|level=(?:info|debug)|\s(?:INFO|DEBUG)\b|^\w+:\s+debug:/;
 const KEPT_LINES = 100;
 const LONGEST_LINE = 1_000;
 
-/** The newest lines that may tell of trouble. The kernel's are all kept: a driver fails once, at the boot. */
+/** The newest non-routine lines. The kernel log is not truncated, since a driver fails only once, at boot. */
 export function notable(source: string, lines: readonly LogLine[]): readonly LogLine[] {
   const kept = lines.filter(({ text }) => text.trim() !== '' && (!ROUTINE.test(text) || text.includes('"err":')));
   return kept

@@ -1,4 +1,4 @@
-/** Reads the cheap sources of a node. A session that remembers its answers has most of them already. */
+/** Reads a node's cheap evidence sources. A caching session already has most of the answers. */
 import * as z from 'zod';
 import { optional } from '../../base/record.ts';
 import { readEtcdStatus } from '../../observe/symptoms/etcd.ts';
@@ -20,7 +20,7 @@ export interface NodeReading {
 
 export type Readers<Source> = Readonly<Record<string, (source: Source) => Promise<Partial<NodeReadings>>>>;
 
-/** What cannot be read is reported and left out. */
+/** Runs all readers. A failed read is reported and omitted. */
 export async function readEach<Source extends NodeReading>(
   readers: Readers<Source>,
   source: Source,
@@ -60,7 +60,7 @@ const kubeSpanRoutesKind = defineKind({
   namespace: 'kubespan',
   type: 'KubeSpanPeerSpecs.kubespan.talos.dev',
   schema: z.object({ allowedIPs: z.array(z.string()).nullish() }),
-  // Every peer has its own address in the mesh.
+  // Every peer has its mesh address in `allowedIPs`, so a routed peer has more than one entry.
   map: ({ allowedIPs }, { id }) => ({ id, isRouted: (allowedIPs ?? []).length > 1 }),
 });
 
@@ -78,7 +78,7 @@ async function readKubeSpanPeers({
   }));
 }
 
-/** Each pod has a link, an address and a route of its own. */
+/** Matches the links of pods. Each pod has its own link, address and route. */
 const OF_PODS = /^(veth|lxc|cali)/;
 
 export async function readLinks({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {

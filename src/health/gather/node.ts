@@ -14,11 +14,14 @@ export interface NodeSource extends NodeReading {
   readonly clock: Clock;
   readonly isInMaintenance: boolean;
   readonly isContainer: boolean;
-  /** Gets the secrets of the node's config, which a log may repeat. */
+  /** Receives the secrets in the node's config, so that they can be redacted from logs. */
   readonly onSecrets: (values: readonly string[]) => void;
 }
 
-/** A node without a config answers little else. The addresses are read again, since sockets are judged by them and a VIP moves. */
+/**
+ * The readers that work on a node without a config. Addresses are read again because sockets are matched against them, and a VIP may have
+ * moved.
+ */
 const IN_MAINTENANCE: Readers<NodeSource> = {
   links: readLinks,
   routes: readRoutes,

@@ -14,12 +14,12 @@ export function conditionOf(object: LiveObject, type: string): unknown {
   return listAt(object, 'status', 'conditions').find((condition) => textAt(condition, 'type') === type);
 }
 
-/** Milliseconds since the epoch; 0 where the field is absent. */
+/** Milliseconds since the epoch; 0 if the field is absent. */
 export function timeAt(value: unknown, ...path: readonly string[]): number {
   return Date.parse(textAt(value, ...path) ?? '') || 0;
 }
 
-/** The last write of anything but its status, by the API server's clock. */
+/** When the object was last written, ignoring status updates, by the API server's clock. */
 export function writtenAt({ metadata }: LiveObject): number {
   const writes = listAt(metadata, 'managedFields').filter((entry) => textAt(entry, 'subresource') !== 'status');
   return Math.max(timeAt(metadata, 'creationTimestamp'), ...writes.map((entry) => timeAt(entry, 'time')));

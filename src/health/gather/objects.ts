@@ -1,4 +1,4 @@
-/** Reads the source `objects`. A reading whose list fails is left out, so that no rule takes an unread list for an empty one. */
+/** Reads the `objects` evidence source. A failed read is omitted, so that no rule mistakes it for an empty list. */
 import type { ObjectReadings } from '../object-evidence.ts';
 import { readDenials, readRefusals } from './admission.ts';
 import { readBacklog, readDeletions, readKubelets, readLeases, readPlacements } from './controllers.ts';

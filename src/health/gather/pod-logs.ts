@@ -33,7 +33,7 @@ export async function readPodLog(
     .toSorted((left, right) => left.at - right.at);
 }
 
-/** These pods stay ready while they fail at their work. */
+/** Reads the errors of CoreDNS, kube-proxy and CNI pods, which stay ready even when they fail. */
 export async function readPodLogs({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const logs = (await list('pods'))
     .filter(isActive)

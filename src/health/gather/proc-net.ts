@@ -1,4 +1,4 @@
-/** Reads the kernel's tables under /proc/net, which show the network as the node meets it. */
+/** Parses the kernel's tables under /proc/net, which show the network from the node's side. */
 import ipaddr from 'ipaddr.js';
 import { groupBy } from '../../base/node-names.ts';
 import type { PacketLoss, StuckConnection } from '../evidence.ts';
@@ -8,7 +8,7 @@ function rowsOf(table: string): readonly (readonly string[])[] {
   return lines.slice(1).map((line) => line.trim().split(/\s+/));
 }
 
-/** Of /proc/net/arp: an entry without the flag "complete" was asked for in vain. */
+/** The addresses in /proc/net/arp that have not answered: their entries lack the "complete" flag. */
 export function silentNeighbours(table: string): readonly string[] {
   return rowsOf(table).flatMap(([address = '', , flags]) => (flags === '0x0' ? address : []));
 }
@@ -38,7 +38,7 @@ function historiesOf(tables: readonly string[]): readonly (readonly [Socket, ...
   const sockets = tables.flatMap(rowsOf).flatMap((row) => {
     const [, local = '', remote = '', state, queues = '', , count = '0', , probes = '0'] = row;
     if (!remote.includes(':') || state === LISTEN) return [];
-    // The kernel sends probes instead where the packet is dropped before it leaves the machine.
+    // If a packet is dropped before it leaves the machine, the kernel counts probes instead of retransmits.
     const retransmits = Math.max(Number.parseInt(count, 16), Number(probes));
     return {
       local,
@@ -82,7 +82,7 @@ export function stuckThroughout(tables: readonly string[]): readonly StuckConnec
   });
 }
 
-/** Counts only connections that both lost packets and recovered. A filter or a wrong MTU lets none recover. */
+/** Counts only connections that lost packets and recovered. With a firewall or a wrong MTU they never recover. */
 export function lossesIn(tables: readonly string[]): readonly PacketLoss[] {
   const lossy = historiesOf(tables)
     .map((history) => ({ remote: history[0].remote, ...changesOf(history) }))

@@ -1,4 +1,4 @@
-/** Takes secrets out of evidence: those that are known by value, and what looks like one in a log. */
+/** Redacts secrets from evidence, both by known value and by pattern. */
 import { createRedactor, REDACTED } from '../../secrets/redact.ts';
 import type { Evidence } from '../evidence.ts';
 

@@ -1,4 +1,4 @@
-/** What the doctor takes from a node's machine config. The config itself never becomes evidence. */
+/** Extracts the settings that the doctor needs from a machine config. The config itself never becomes evidence. */
 import { optional } from '../../base/record.ts';
 import { quotaOf } from '../../observe/facts/etcd-room.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -25,7 +25,7 @@ export function runningConfig(text: string): RunningConfig {
   };
 }
 
-/** Of `NAME=value` in the environment of a service also the value alone, where it is long enough to be a key. */
+/** The secret values in a config. For a `NAME=value` entry the bare value is included too, if it is long enough to be a key. */
 export function secretsIn(text: string): readonly string[] {
   return (configValues(text) ?? [])
     .flatMap((document) => secretFieldsIn(textAt(document, 'kind') ?? 'v1alpha1', document))

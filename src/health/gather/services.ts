@@ -1,4 +1,4 @@
-/** Reads the Services that the cluster itself depends on, and what else decides whether its DNS answers. */
+/** Reads the Services that the cluster itself depends on, and the policies and zones that affect its DNS. */
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
 import type { ObjectReadings, ServiceEvidence } from '../object-evidence.ts';

@@ -1,4 +1,4 @@
-/** Reads the cheap source of Kubernetes: a fixed number of small lists. */
+/** Reads the cheap Kubernetes evidence: a fixed number of small lists. */
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt } from '../../talos/effective/words.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
@@ -30,7 +30,7 @@ function listAll(source: KubernetesReading, apiVersion: string, plural: string):
 
 const namespace = 'kube-system';
 
-/** Pods, events and budgets stay empty: they are a source of their own. */
+/** Leaves pods, events and budgets empty, since they belong to a separate source. */
 export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
   const { session, signal } = source;
   const [nodes, requests, deployments, daemonSets, apis] = await Promise.all([

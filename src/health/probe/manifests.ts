@@ -77,7 +77,7 @@ const POD = {
   volumes: [{ name: 'files', emptyDir: {} }],
 };
 
-/** It requests nothing, so that a full node still admits it. */
+/** The container requests no resources, so that a full node still admits it. */
 const CONTAINER = {
   imagePullPolicy: 'IfNotPresent',
   workingDir: '/tmp',

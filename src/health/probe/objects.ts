@@ -63,7 +63,7 @@ export class ProbeObjects {
     );
   }
 
-  /** Works also after Ctrl-C. It sweeps up expired probes too, and leaves alone one that somebody else may be running. */
+  /** Removes this probe's objects, even after Ctrl-C, and those of expired probes. Other probes may still be running and are kept. */
   async remove(): Promise<void> {
     const expired = timeAt(this.#owner?.metadata, 'creationTimestamp') - LIFETIME_MS;
     for (const kind of Object.values(KINDS)) {

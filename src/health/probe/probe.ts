@@ -78,7 +78,7 @@ export function peersOf<T>(all: readonly T[], index: number): readonly T[] {
 const ROUND_MS = 90_000;
 const POLL_MS = 2_000;
 
-/** Returns the pods in the order given, when each is done or has given up, or when the time is over. */
+/** Waits until every pod is done or has failed, or until the timeout. Returns the pods in the given order. */
 async function runPods(
   { clock, signal }: Probe,
   objects: ProbeObjects,
@@ -86,7 +86,7 @@ async function runPods(
   isDone: (pod: LiveObject) => boolean,
 ): Promise<readonly LiveObject[]> {
   const creations = manifests.map((manifest) => objects.create(manifest));
-  // No creation may still be under way when a failure starts the removal.
+  // Let all creations settle first, so that none is in flight when a failure triggers cleanup.
   await Promise.allSettled(creations);
   let pods = await Promise.all(creations);
   const until = monotonic(clock) + ROUND_MS;

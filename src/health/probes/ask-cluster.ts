@@ -1,4 +1,4 @@
-/** Asks one probe of the cluster. What is missing there is someone's still to put: it waits. */
+/** Runs one cluster probe. A missing object counts as waiting, since it may yet be installed. */
 import { messageOf } from '../../base/errors.ts';
 import { describeProbe, type ClusterProbe } from '../../catalog/probes/probe.ts';
 import { isTrue, type KubernetesPod, type KubernetesSession, type LonghornNode } from '../../kubernetes/port.ts';
@@ -16,7 +16,7 @@ export async function askCluster(probe: ClusterProbe, input: HealthInput): Promi
   }
 }
 
-/** Rejects when the question fails. */
+/** Rejects if the request fails. */
 export async function askClusterProbe(
   probe: ClusterProbe,
   session: KubernetesSession,

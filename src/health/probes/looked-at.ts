@@ -1,4 +1,4 @@
-/** The nodes of one look, each with one reader for all conditions that ask of it. */
+/** One reader per node, shared by all conditions of a health evaluation. */
 import type { OpenNode } from '../check.ts';
 import { createNodeReader, type NodeReader } from '../../observe/probes/node-reader.ts';
 

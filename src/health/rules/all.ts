@@ -1,4 +1,4 @@
-/** Every rule of the doctor. Within a part, causes are named in this order. */
+/** All doctor rules. Within a component, causes are listed in this order. */
 import type { Rule } from '../rule.ts';
 import { clientCertificateUsage } from './access/client-certificate-usage.ts';
 import { insecureRefused } from './access/insecure-refused.ts';

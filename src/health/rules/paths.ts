@@ -1,4 +1,4 @@
-/** What the rules about traffic between two nodes have in common. */
+/** Helpers for the rules about traffic between two nodes. */
 import { groupBy } from '../../base/node-names.ts';
 import type { Evidence } from '../evidence.ts';
 import type { Finder, Sighting } from '../rule.ts';
@@ -9,7 +9,7 @@ interface Path {
   readonly to: string;
 }
 
-/** Blames few nodes for many broken paths: first the one that most of them touch. In a tie that is the receiver. */
+/** Attributes broken paths to few nodes, starting with the node on the most paths. Ties go to the receiver. */
 export function blamed<T extends Path>(paths: readonly T[], describe: (path: T) => string): readonly Sighting[] {
   const ends = groupBy([...paths.map(({ to }) => to), ...paths.map(({ from }) => from)], String);
   const [node] = [...ends.values()].toSorted((left, right) => right.length - left.length)[0] ?? [];
@@ -36,7 +36,7 @@ export function failedPaths(evidence: Evidence, test: 'pod' | 'large'): readonly
     );
 }
 
-/** Takes the line of evidence for each test. A fault of any node may explain it, since the Service's pods can run anywhere. */
+/** `lines` maps each test to its evidence. A fault on any node may explain a failure, since the Service's pods can run anywhere. */
 export function failedTests(lines: Readonly<Record<string, string>>): Finder {
   return (evidence) =>
     (evidence.probe ?? []).flatMap((result) => {

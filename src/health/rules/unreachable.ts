@@ -1,4 +1,4 @@
-/** What the rules about a node that does not answer have in common. */
+/** Helpers for the rules about unreachable nodes. */
 import { optional } from '../../base/record.ts';
 import { describePort, mayLackPermission, portHint } from '../../observe/facts/port-state.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
@@ -15,7 +15,7 @@ export function asUnreachable(
   const power = powerOf(node);
   const isOn = power?.state === 'on';
   const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it boots, or hangs.` : ''}${quorumNote(node, evidence)}`;
-  // The rules' own remedies are for faults of the machine, and these are faults of this computer.
+  // These port states point to this computer, while the rules' remedies assume a fault on the node.
   const isBarred =
     first !== undefined &&
     (first.state === 'no-route' ||

@@ -1,6 +1,6 @@
 /**
- * Puts an add-on into the cluster by server-side apply, and removes what it does not have any more. Killed anywhere and run again, the result is
- * the same. Objects of other owners are left alone.
+ * Installs an add-on by server-side apply, and prunes its dropped objects. Safe to rerun after a kill at any point. Objects of other owners
+ * are left alone.
  */
 import { unless } from '../errors.ts';
 import type { ApplyAnswer, LiveObject, Manifest, ObjectPlace, ObjectServer } from '../port.ts';
@@ -26,19 +26,19 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   readonly name: string;
   /** `cilium 1.18.12` */
   readonly title: string;
-  /** Of everything that decides what the add-on is. */
+  /** A digest of all inputs that define the add-on. */
   readonly digest: string;
-  /** Each with its namespace where its kind has one. */
+  /** Namespaced objects must have their namespace set. */
   readonly objects: readonly Manifest[];
   /** Existing objects are not changed, and new ones get no owner: the inventory only records that this was done. */
   readonly onlyMissing?: true;
-  /** The field manager of its own operator: what that has written are defaults, which Ichor's values replace. */
+  /** The field manager of the add-on's operator. Its writes count as defaults, which Ichor's values replace. */
   readonly defaultedBy?: string;
   /** Objects of the inventory that stay as they are, although `objects` lacks them. */
   readonly retains?: (object: ObjectReference) => boolean;
-  /** Objects of other owners that become the add-on's. */
+  /** Selects the objects of other owners to adopt. */
   readonly takes?: (live: LiveObject) => boolean;
-  /** Runs after the CRDs and Secrets that a chart needs, and before the objects of the kinds that it brings. */
+  /** Runs after the chart's CRDs and Secrets are applied, and before custom resources. */
   readonly installRelease?: () => Promise<void>;
   /** Removes a release of the inventory that `releases` lacks. */
   readonly removeRelease?: (place: ObjectPlace) => Promise<void>;
@@ -48,7 +48,7 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
 
 export interface ApplyOptions {
   readonly signal: AbortSignal;
-  /** Takes fields back that others have changed since. */
+  /** Overwrites fields that others have changed. */
   readonly force: boolean;
 }
 
@@ -66,7 +66,7 @@ export interface ForeignObject {
   readonly owner: Owner;
 }
 
-/** A busy server needs many seconds for one definition: that of ApplicationSets has 1.4 MB. */
+/** A busy server needs many seconds for a large CRD: the one for ApplicationSets is 1.4 MB. */
 const LONGEST_CALL_MS = 60_000;
 
 interface Run extends ApplyOptions {
@@ -144,7 +144,7 @@ async function firstUnready(
   return undefined;
 }
 
-/** Undefined when it is applied; its owner when it belongs to somebody else; or the reason to wait. */
+/** Returns undefined if applied, the owner if the object belongs to somebody else, or a reason to wait. */
 async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<Owner | string | undefined> {
   const { server, kinds, addon, force, signal } = run;
   const reference = referenceOf(object);
@@ -173,13 +173,13 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
   return undefined;
 }
 
-/** A change is refused before any of it is applied. Other failures of a dry run prove nothing: a definition may be about to change. */
+/** Refuses a conflicting change before anything is applied. Other dry-run errors are ignored, since a CRD may be about to change. */
 async function refuseConflicts(run: Run): Promise<void> {
   for (const object of run.addon.objects)
     await unless(['failed', 'unreachable', 'not-found'], applyObject(run, object, true), undefined);
 }
 
-/** Removes what is Ichor's still. Returns what was kept although it is not wanted any more. */
+/** Deletes dropped objects that Ichor still owns. Returns those kept because they hold data. */
 async function prune(run: Run, former: readonly ObjectReference[]): Promise<readonly ObjectReference[]> {
   const kept: ObjectReference[] = [];
   for (const object of former.toReversed()) {

@@ -1,4 +1,4 @@
-/** Fields of an add-on's objects that others have written: an edit, which Ichor keeps, or a default of the add-on's own operator. */
+/** Classifies fields that others wrote in an add-on's objects: edits, which Ichor keeps, or defaults from the add-on's operator. */
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import { objects, text } from '../objects.ts';

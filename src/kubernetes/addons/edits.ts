@@ -22,7 +22,7 @@ interface Field {
   readonly owners: readonly Ownership[];
 }
 
-/** `operator` is the field manager of the add-on's own operator, whose writes are no edits. */
+/** `operator` is the field manager of the add-on's operator, whose writes do not count as edits. */
 export function editedFields(wanted: Manifest, live: LiveObject, operator?: string): readonly FieldConflict[] {
   const trusted = new Set([FIELD_MANAGER, HELM_MANAGER, 'kube-controller-manager', operator]);
   const owners = objects(live.metadata['managedFields']).map((entry) => {

@@ -1,6 +1,6 @@
 /**
- * Lets go of objects that somebody else has taken over. As long as Ichor is in `managedFields`, a field that the new owner drops later would
- * stay in the object. No value changes by this.
+ * Releases objects that somebody else has taken over, without changing any value. While Ichor stays in `managedFields`, a field that the new
+ * owner drops would remain in the object.
  */
 import { objects, text } from '../objects.ts';
 import type { LiveObject, ObjectServer } from '../port.ts';
@@ -9,7 +9,7 @@ import { Kinds } from './kinds.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
 import { ADDON_ANNOTATION, FIELD_MANAGER, ownerOf } from './owner.ts';
 
-/** Returns what is not Ichor's any more. */
+/** Returns the objects that Ichor no longer owns. */
 export async function handOver(
   server: ObjectServer,
   addon: string,
@@ -33,7 +33,7 @@ export async function handOver(
       [
         { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
         ...(ADDON_ANNOTATION in annotations ? [{ op: 'remove' as const, path: `/metadata/annotations/${key}` }] : []),
-        // An empty list would count as no list.
+        // The API server ignores an empty list; `[{}]` clears it.
         { op: 'replace', path: '/metadata/managedFields', value: others.length === 0 ? [{}] : others },
       ],
       { signal },

@@ -1,6 +1,6 @@
 /**
- * What Ichor has put into the cluster, kept in the cluster: a ConfigMap for each add-on. It names an object before that is made and until after
- * it is removed, so that no object is forgotten when a run is killed.
+ * The inventory: one ConfigMap per add-on that lists the objects Ichor has installed. An object is listed before it is created and until after
+ * it is removed, so a killed run forgets nothing.
  */
 import type { KubernetesCallOptions, LiveObject, ObjectPlace, ObjectServer } from '../port.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
@@ -9,9 +9,9 @@ import type { Baseline } from './stale-pods.ts';
 
 export interface Inventory {
   readonly objects: readonly ObjectReference[];
-  /** Of what was last applied as a whole; absent while that is under way. */
+  /** The digest of the last complete apply; absent while an apply is in progress. */
   readonly digest?: string;
-  /** Its Helm releases, with the namespace of their Secrets. There are two while one replaces the other. */
+  /** The add-on's Helm releases, with the namespace of their Secrets. There are two while one replaces the other. */
   readonly releases?: readonly ObjectPlace[];
   /** Objects of the add-on that have other owners. */
   readonly foreign?: readonly ObjectReference[];
@@ -19,7 +19,7 @@ export interface Inventory {
   readonly baseline?: Baseline;
   /** Name and version of the add-on, for people and for the next run: `cilium 1.18.12`. */
   readonly title: string;
-  /** Nodes on which it was seen to work by use, since it was last applied. */
+  /** The nodes on which the add-on has passed its test since the last apply. */
   readonly proved?: readonly string[];
 }
 
@@ -125,5 +125,5 @@ function referenceIn(line: string): ObjectReference | undefined {
   return { apiVersion, kind, name, ...(namespace === undefined ? {} : { namespace }) };
 }
 
-/** Begins the digest of an add-on that was installed as Git holds it. */
+/** The digest prefix of an add-on that was installed from its definition in Git. */
 export const FROM_GIT = 'git/';

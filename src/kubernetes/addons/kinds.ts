@@ -1,10 +1,10 @@
-/** From an object to its path: the server says what its kinds are called there, and which of them belong to a namespace. */
+/** Resolves objects to API paths through discovery, which gives each kind's plural and scope. */
 import { isBuiltIn } from '../built-in.ts';
 import { unless } from '../errors.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectKind, ObjectServer } from '../port.ts';
 import type { ObjectReference } from './manifests.ts';
 
-/** Every `group/version` and `group/version/Kind` of the server, as Helm tells them to a chart. */
+/** Every served `group/version` and `group/version/Kind`, in the form that Helm passes to a chart. */
 export async function servedApis(server: ObjectServer, options?: KubernetesCallOptions): Promise<readonly string[]> {
   const names = new Set<string>();
   for (const version of await server.apiVersions(options)) {
@@ -17,7 +17,7 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
 }
 
 export interface FoundObject {
-  /** It has a namespace only if its kind has one. */
+  /** Has a namespace only if the kind is namespaced. */
   readonly reference: ObjectReference;
   /** Undefined while the kind is not served. */
   readonly address: ObjectAddress | undefined;
@@ -32,7 +32,7 @@ export class Kinds {
     this.#server = server;
   }
 
-  /** Undefined while the server does not know the kind: its definition may just have been made. */
+  /** Undefined while the kind is not served: its CRD may just have been created. */
   async addressOf(object: ObjectReference, options?: KubernetesCallOptions): Promise<ObjectAddress | undefined> {
     const kind = (await this.#kindsOf(object, options)).find((candidate) => candidate.kind === object.kind);
     if (kind === undefined) {

@@ -1,4 +1,4 @@
-/** Kubernetes objects as files have them: reading, naming, and the order in which a server can take them. */
+/** Parses and names Kubernetes manifests, and orders them for applying. */
 import { isRecord } from '../../base/record.ts';
 import { createHash } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
@@ -6,7 +6,7 @@ import { isBuiltIn } from '../built-in.ts';
 import type { Manifest, ManifestMetadata } from '../port.ts';
 import { kubernetesDocuments } from '../yaml.ts';
 
-/** Enough to find an object again. */
+/** Identifies an object. */
 export interface ObjectReference {
   readonly apiVersion: string;
   readonly kind: string;
@@ -14,11 +14,11 @@ export interface ObjectReference {
   readonly name: string;
 }
 
-/** All objects of a YAML or JSON text, those of a `List` one by one; `source` is named in errors. */
+/** Parses all objects in a YAML or JSON text, flattening each `List`. Errors mention `source`. */
 export function readManifests(text: string, source: string): readonly Manifest[] {
   return kubernetesDocuments(text).flatMap((document, index) => {
     const [error] = document.errors;
-    // Its message quotes the text, which may be a Secret.
+    // Omit the parser's message: it quotes the text, which may be a Secret.
     if (error !== undefined)
       throw new IchorError(
         'invalid-input',
@@ -50,7 +50,7 @@ function withoutStringData(secret: Manifest): Manifest {
   return { ...rest, data: { ...(isRecord(data) ? data : {}), ...Object.fromEntries(encoded) } };
 }
 
-/** An empty namespace is none, and what the server fills in is not ours to send. */
+/** Drops an empty namespace, and the fields that the server sets. */
 function metadataOf(metadata: Readonly<Record<string, unknown>>, name: string): ManifestMetadata {
   const { namespace, creationTimestamp: _, managedFields: __, resourceVersion: ___, uid: ____, ...rest } = metadata;
   return { ...rest, name, ...(typeof namespace === 'string' && namespace !== '' ? { namespace } : {}) };
@@ -60,15 +60,15 @@ export function referenceOf({ apiVersion, kind, metadata: { name, namespace } }:
   return { apiVersion, kind, name, ...(namespace === undefined ? {} : { namespace }) };
 }
 
-/** For people: `DaemonSet kube-system/cilium`. */
+/** The display name, such as `DaemonSet kube-system/cilium`. */
 export function objectText({ kind, namespace, name }: ObjectReference): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
 
-/** The same for every version of its group. */
+/** A key for the object that does not depend on its API version. */
 export function objectKey({ apiVersion, kind, namespace = '', name }: ObjectReference): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
-  // As Talos and Flux name them in their inventories; a key of a ConfigMap has neither colons nor more than 253 characters.
+  // Talos and Flux use this format in their inventories. A ConfigMap key allows no colons and at most 253 characters.
   const key = `${namespace}_${name.replaceAll(':', '__')}_${group}_${kind}`;
   return key.length <= 253 ? key : createHash('sha256').update(key).digest('hex');
 }
@@ -104,7 +104,7 @@ export const WORKLOADS: ReadonlySet<string> = new Set([
   'Pod',
 ]);
 
-/** Data is in them, or would go with them. */
+/** Kinds whose deletion would destroy data. */
 export const NEVER_PRUNED: ReadonlySet<string> = new Set([
   'Namespace',
   'CustomResourceDefinition',

@@ -14,7 +14,7 @@ export interface RunningAddon {
     readonly chart: string;
     readonly revision: number;
   };
-  /** What the cluster file changes in the Helm release, apart from its version. */
+  /** Pending changes to the Helm release, apart from its version. */
   readonly changes?: readonly string[];
   /** Present while a change is pending. */
   readonly preview?: AddonPreview;
@@ -24,18 +24,18 @@ export interface RunningAddon {
 export interface AddonObservation extends RunningAddon {
   /** `cilium 1.20.0` */
   readonly title: string;
-  /** Absent while it is not applied as a whole. */
+  /** Absent until the add-on is fully applied. */
   readonly digest?: string;
-  /** Nodes on which it was seen to work by use, since it was last applied. */
+  /** The nodes on which the add-on has passed its test since the last apply. */
   readonly proved: readonly string[];
-  /** How many objects it has. */
+  /** The number of objects. */
   readonly size: number;
   readonly missing: readonly string[];
   /** Objects that are not ready yet, each with the reason. Those that others depend on come first. */
   readonly unready: readonly string[];
   /** Objects that others have taken over since, each with its owner. */
   readonly handedOver: readonly string[];
-  /** What the cluster file changes in credentials and sync objects. */
+  /** Pending changes to credentials and sync objects. */
   readonly extraChanges?: readonly string[];
   /** Objects with fields that somebody else has changed. */
   readonly edits?: readonly string[];
@@ -45,9 +45,9 @@ export interface AddonObservation extends RunningAddon {
   readonly foreignSecrets?: readonly string[];
   /** Workloads that read a ConfigMap or Secret of the add-on. */
   readonly readers?: readonly string[];
-  /** Workloads whose pods do not run the present config. */
+  /** Workloads whose pods run an outdated config. */
   readonly stale?: readonly string[];
-  /** The same, where only a person may replace the pods. */
+  /** Workloads with an outdated config whose pods must be deleted by hand. */
   readonly staleUntilDeleted?: readonly string[];
 }
 
@@ -61,7 +61,7 @@ export interface ForeignAddon extends RunningAddon {
 
 export interface AddonPreview {
   readonly immutable: readonly ImmutableChange[];
-  /** The chart's version, where the cluster file names a folder or a range. */
+  /** The resolved chart version, if the cluster file names a folder or a range. */
   readonly version?: string;
   /** Why the change could not be checked. */
   readonly failure?: string;
@@ -86,7 +86,7 @@ export interface RunningProduct {
   readonly why?: string;
 }
 
-/** By the names that their own manifests and charts give them. */
+/** Maps upstream DaemonSet names to network plugins. */
 const AGENTS: Readonly<Record<string, string>> = {
   cilium: 'cilium',
   'calico-node': 'calico',
@@ -99,7 +99,7 @@ const AGENTS: Readonly<Record<string, string>> = {
   'weave-net': 'weave-net',
 };
 
-/** The controllers that sync, by the labels that their manifests and charts give them under any name. */
+/** Maps `part-of` and `component` labels to GitOps tools. The labels stay the same under any workload name. */
 const SYNCING: Readonly<Record<string, string>> = {
   'argocd application-controller': 'argocd',
   'flux kustomize-controller': 'flux',
@@ -113,13 +113,13 @@ export async function listWorkloads(
   return (await Promise.all(plurals.map((plural) => server.list({ apiVersion: 'apps/v1', plural }, options)))).flat();
 }
 
-/** The network plugin whose agent this is, or the GitOps tool whose controller it is. */
+/** The network plugin or GitOps tool that this workload belongs to. */
 export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject): string | undefined {
   if (kind === 'DaemonSet') return AGENTS[name];
   return SYNCING[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
 }
 
-/** The version of its chart, or else of its program. */
+/** The workload's chart version, or else its application version. */
 export function workloadVersion(workload: LiveObject): string | undefined {
   const { labels = {} } = workload.metadata;
   const [container = {}] = objects(map(map(map(workload, 'spec'), 'template'), 'spec')['containers']);
@@ -149,7 +149,7 @@ export function runningProducts(
 
 function runningProduct(product: string, live: LiveObject, owner: Owner): RunningProduct {
   const isNowhere = number(map(live, 'status'), 'desiredNumberScheduled') === 0;
-  const state = isNowhere ? ({ kind: 'progressing', why: 'no node is fit for its pods' } as const) : stateOf(live);
+  const state = isNowhere ? ({ kind: 'progressing', why: 'no node can run its pods' } as const) : stateOf(live);
   const { name, namespace } = live.metadata;
   return {
     product,

@@ -1,6 +1,6 @@
 /**
- * The owner of an object in the cluster. A mark alone does not prove one: `helm template | kubectl apply` leaves Helm's label on objects of a
- * person. The mark and the field manager must agree.
+ * Determines an object's owner. The ownership mark and the field manager must agree, since `helm template | kubectl apply` leaves Helm's label
+ * on manually applied objects.
  */
 import { objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
@@ -17,7 +17,7 @@ export type Owner =
 
 export const FIELD_MANAGER = 'ichor';
 export const HELM_MANAGER = 'helm';
-/** On each object that Ichor applies: the add-on that it belongs to. */
+/** The annotation that names the add-on on each object that Ichor applies. */
 export const ADDON_ANNOTATION = RECORDS.addon.name;
 
 /** `isMarkEnough`: trust the label or annotation without its field manager. Use it only where a stale mark does no harm. */
@@ -40,10 +40,10 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   const isOfArgo = isManagedBy('argocd-controller', 'argocd-application-controller');
   if (tracking !== undefined && (isMarkEnough || isOfArgo))
     return { kind: 'argocd', application: tracking.split(':')[0] ?? tracking };
-  // The label with which Argo CD's Helm chart tracks.
+  // The tracking label that Argo CD's Helm chart configures.
   const own = labels['argocd.argoproj.io/instance'];
   if (own !== undefined && (isMarkEnough || isOfArgo)) return { kind: 'argocd', application: own };
-  // Argo CD's default before 3.0. Most charts set this label too, so alone it never says anything.
+  // Argo CD's default tracking label before 3.0. Most charts set it too, so it proves nothing alone.
   const instance = labels['app.kubernetes.io/instance'];
   if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
   const helmRelease = annotations['meta.helm.sh/release-name'];
@@ -57,7 +57,7 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   return { kind: 'other', managers: managers.filter((manager) => !CONTROLLERS.has(manager)) };
 }
 
-/** They write into objects of every owner. */
+/** Built-in field managers, which write to objects of every owner. */
 const CONTROLLERS: ReadonlySet<string> = new Set([
   'kube-controller-manager',
   'kube-apiserver',

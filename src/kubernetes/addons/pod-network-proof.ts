@@ -1,4 +1,4 @@
-/** TCP from pod to pod, between nodes: an agent that is ready does not prove that tunnels and firewalls let anything through. */
+/** Tests pod-to-pod TCP between nodes. A ready CNI agent does not prove that tunnels and firewalls pass traffic. */
 import { isIPv6 } from 'node:net';
 import { map, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
@@ -6,7 +6,7 @@ import { testPod } from './test-pod.ts';
 import type { Proof } from './proof.ts';
 
 const PORT = 8080;
-/** Above it each node asks the next one only: pairs grow with the square. */
+/** With more nodes than this, each node tests only the next one, since the number of pairs grows quadratically. */
 const ALL_PAIRS = 20;
 
 export function podNetworkProof(nodes: readonly string[], image: string): Proof {
@@ -38,7 +38,7 @@ export function podNetworkProof(nodes: readonly string[], image: string): Proof 
   };
 }
 
-/** `w-1=http://10.244.1.7:8080/`. On the only node, the client calls the server beside it. */
+/** Targets such as `w-1=http://10.244.1.7:8080/`. In a single-node cluster the client calls the server on its own node. */
 function targetsOf(servers: readonly LiveObject[], from: number): readonly string[] {
   const { length } = servers;
   const next = servers[(from + 1) % length];

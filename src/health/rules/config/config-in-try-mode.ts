@@ -6,7 +6,7 @@ export const configInTryMode: Rule = {
   part: 'upkeep',
   reads: ['observation'],
   title: 'The node runs a config in try mode',
-  why: 'Talos reverts it when the time is over.',
+  why: 'Talos reverts the config when its timeout expires.',
   remedy: '`ichor apply` checks the node and keeps the config.',
   severity: 'warning',
   normalDuring: ['run'],
@@ -18,7 +18,7 @@ export const configInTryMode: Rule = {
         evidence: ['its running config is not the one for its next boot'],
         ...(configTrial.isWanted !== true && {
           subject: 'foreign',
-          remedy: 'It is not what the file says. Send the node no other config until then.',
+          remedy: 'This config differs from the file. Send the node no other config until Talos has reverted it.',
         }),
       },
   ),

@@ -8,7 +8,7 @@ export const etcdCannotJoin: Rule = {
   reads: ['observation'],
   normalDuring: ['boot', 'run'],
   title: 'The control plane has not joined etcd',
-  why: 'It finds the members through the Kubernetes API at the endpoint, and etcd takes no new member while one is missing.',
+  why: 'A new control plane finds the members through the Kubernetes API at the endpoint, and etcd takes no new member while one is missing.',
   remedy: 'Wait two minutes. Then check that it reaches the endpoint, and ports 2379 and 2380 of the members.',
   texts: { talos: ['no controlplane endpoints discovered yet'] },
   find: onNodes(

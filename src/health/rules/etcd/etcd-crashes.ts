@@ -8,7 +8,7 @@ export const etcdCrashes: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'etcd keeps crashing',
-  why: 'Its last line usually names the reason.',
+  why: 'The last line of its log usually names the reason.',
   remedy: '`ichor logs NODE etcd` shows its log.',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
 };

@@ -5,6 +5,6 @@ export const snapshotWithoutHash: Rule = {
   part: 'etcd',
   title: 'The snapshot has no checksum',
   why: "It is a copy of etcd's own file, or its download broke off.",
-  remedy: '`ichor restore` checks the file, and takes both kinds.',
+  remedy: '`ichor restore` checks the file, and accepts snapshots with or without a checksum.',
   texts: { talos: ['snapshot missing hash'] },
 };

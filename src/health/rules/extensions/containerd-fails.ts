@@ -8,7 +8,7 @@ export const containerdFails: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'containerd does not start',
-  why: 'A part that was added to its config is invalid, or names a snapshotter that is not available.',
+  why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available.',
   remedy: 'Remove that file from the patches, and run `ichor apply`. The Talos API works without containerd.',
   texts: {
     containerd: [

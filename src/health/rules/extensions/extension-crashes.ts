@@ -8,7 +8,7 @@ export const extensionCrashes: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The service of an extension keeps crashing',
-  why: 'Its last line usually names the reason.',
+  why: 'The last line of its log usually names the reason.',
   remedy: '`ichor services NODE` names it, and `ichor logs NODE SERVICE` shows its log.',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/) })),
 };

@@ -8,7 +8,8 @@ export const installFails: Rule = {
   reads: ['observation'],
   title: 'The install has failed',
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
-  remedy: 'Correct what it names, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',
+  remedy:
+    'Fix the error that the installer reports, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',
   texts: { other: ['is not empty, skipping install', 'failed to lock blockdevice'] },
   find: onAnyNode(({ facts }) => ({ evidence: lastOf([facts.install?.failure ?? []].flat()) })),
 };

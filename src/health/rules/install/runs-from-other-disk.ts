@@ -8,6 +8,6 @@ export const runsFromOtherDisk: Rule = {
   reads: ['observation'],
   title: 'Talos runs from another disk than the file names',
   why: 'A disk image on a USB drive or SD card counts as an installed system, so Talos never installs.',
-  remedy: 'Correct `install.disk`, or boot the machine from an ISO and install it anew.',
+  remedy: 'Correct `install.disk`, or boot the machine from an ISO and reinstall it.',
   find: inFindings('install-disk-is-another'),
 };

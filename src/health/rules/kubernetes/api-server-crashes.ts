@@ -8,7 +8,7 @@ export const apiServerCrashes: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
-  why: 'It needs etcd. Otherwise its last line names the reason.',
+  why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, also while the Kubernetes API is down.',
   find: onNodes((node, evidence) => ({
     involves: node.facts.etcd?.kind === 'silent' ? namesOf(planesOf(evidence)) : [],

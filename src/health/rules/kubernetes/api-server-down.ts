@@ -23,7 +23,7 @@ export const apiServerDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The API server does not answer',
   why: 'After a start it needs up to two minutes. An API server that runs and is not reached has a wrong `bind-address` or port, or a firewall is in between.',
-  remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` what the node waits for.',
+  remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` shows what the node waits for.',
   find: either(
     onCluster(
       (evidence) =>

@@ -3,7 +3,7 @@ import { PARTS, type Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
 
-/** So that the doctor never finds nothing while `ichor status` fails. */
+/** A fallback, so that the doctor always reports something when `ichor status` fails. */
 export const checkFails: Rule = {
   id: 'check-fails',
   part: 'health',

@@ -7,7 +7,7 @@ export const drainBlocked: Rule = {
   severity: 'warning',
   reads: ['pods'],
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
-  why: 'A drain waits until another replica is ready, and with a single replica for ever.',
+  why: 'A drain waits until another replica is ready. With a single replica it waits forever.',
   remedy: 'Scale the workload up, or relax its budget. `ichor reboot NODE --dry-run` shows which budgets hold a node.',
   texts: { apiserver: ["Cannot evict pod as it would violate the pod's disruption budget"] },
   find: onCluster(

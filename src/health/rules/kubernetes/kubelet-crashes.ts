@@ -8,7 +8,7 @@ export const kubeletCrashes: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The kubelet keeps crashing',
-  why: 'Its last line usually names the reason.',
+  why: 'The last line of its log usually names the reason.',
   remedy: '`ichor logs NODE kubelet` shows its log.',
   find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
 };

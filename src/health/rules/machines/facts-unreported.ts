@@ -7,7 +7,7 @@ export const factsUnreported: Rule = {
   reads: ['observation'],
   title: 'The node did not answer every question',
   why: 'It is overloaded, or a service of Talos hangs.',
-  remedy: 'Ask again. If it stays so, read `ichor logs NODE machined`.',
+  remedy: 'Try again. If the problem persists, read `ichor logs NODE machined`.',
   severity: 'warning',
   normalDuring: ['boot', 'run'],
   find: onNodes(({ unreported = [] }) => ({

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
-/** After this time a boot no longer explains what does not work. */
+/** How long a boot counts as the explanation for a node's faults. */
 const BOOT_MS = 5 * 60_000;
 
 export const nodeStarting: Rule = {

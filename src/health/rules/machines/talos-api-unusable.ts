@@ -7,9 +7,9 @@ export const talosApiUnusable: Rule = {
   part: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
-  title: 'The machine answers, but no session with its Talos API comes about',
+  title: 'The machine answers, but no Talos API session can be opened',
   why: 'The clocks of the node and of this computer are too far apart for the certificates, the node is overloaded, or another program has the port.',
-  remedy: "Read the node's console: Talos may hang, or something else may listen there. A reboot often ends it.",
+  remedy: "Read the node's console: Talos may hang, or something else may listen there. A reboot often fixes it.",
   find: onAnyNode(
     (node, evidence) =>
       node.reached.kind === 'unreachable' &&

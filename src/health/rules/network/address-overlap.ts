@@ -7,7 +7,7 @@ export const addressOverlap: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: "The node's network overlaps the pod or service range",
-  why: 'Talos takes such addresses for those of Kubernetes, and leaves them out of certificates and of the Node.',
+  why: 'Talos treats such addresses as pod or Service addresses, and leaves them out of certificates and of the Node.',
   remedy: 'Choose other ranges for `network.pods` and `network.services`. A running cluster must be rebuilt for that.',
   texts: { talos: ['CIDR addresses overlap'] },
   find: inDiagnostics('address-overlap'),

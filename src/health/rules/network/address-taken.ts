@@ -8,7 +8,7 @@ export const addressTaken: Rule = {
   reads: ['connections', 'node-state'],
   restates: ['endpoint'],
   title: 'Another machine answers ARP for an address of the cluster',
-  why: 'Traffic for the VIP or for a node goes to that machine, all the time or in turns.',
+  why: 'Traffic for the VIP or for a node goes to that machine, always or intermittently.',
   remedy:
     "Find the machine by its MAC, and give it another address. Keep the cluster's addresses out of the DHCP range.",
   find: onNodes((owner, evidence) => {

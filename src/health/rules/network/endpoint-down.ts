@@ -43,7 +43,7 @@ export const endpointDown: Rule = {
         message: 'Another machine or a firewall answers for the VIP',
         remedy: `Look the VIP up with \`arp -a\`. If its MAC is not that of ${holder.name}, give that machine another address. Otherwise check the endpoint's port and the firewalls.`,
       }),
-      // A name or a load balancer may be out of reach only from this computer. The VIP lies beside a node that does answer.
+      // A DNS name or load balancer may be unreachable only from this computer. The VIP shares its network with a node that answers.
       severity: isVip || (failure !== 'silent' && failure !== 'unresolved') ? 'error' : 'warning',
       fails: isVip ? 'run' : 'status',
       mayPass: isVip,

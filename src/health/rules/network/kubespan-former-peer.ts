@@ -8,7 +8,7 @@ export const kubespanFormerPeer: Rule = {
   follows: ['machine', 'link'],
   reads: ['node-state'],
   title: "KubeSpan routes to a node's former identity",
-  why: 'The node was wiped without a reset, so discovery lists it twice. The old entry has got its addresses.',
+  why: 'The node was wiped without a reset, so discovery lists it twice. Its addresses are still routed to the old entry.',
   remedy: 'Wait: the discovery service forgets the old entry at most 30 minutes after the wipe.',
   fails: 'status',
   find: (evidence) =>

@@ -26,7 +26,7 @@ export const vipNotHeld: Rule = {
   ),
 };
 
-/** False for a VIP that is only in the file yet, and for that of kube-vip, whose pod its owner may install later. */
+/** False if the VIP is not applied yet, or belongs to kube-vip, which the user may install later. */
 function isConfigured({ nodes, vip = '' }: Evidence): boolean {
   return nodes.some(({ config }) => config?.vips?.includes(vip));
 }

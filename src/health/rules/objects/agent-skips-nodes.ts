@@ -8,7 +8,7 @@ export const agentSkipsNodes: Rule = {
   follows: ['machine', 'kubelet', 'controllers'],
   reads: ['system-workloads'],
   normalDuring: ['boot', 'run'],
-  title: "kube-proxy or the CNI's agent is not meant for every node",
+  title: "kube-proxy or the CNI's agent is not scheduled on every node",
   why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Their Services or routes no longer follow changes.',
   remedy: 'Remove the restriction with `kubectl -n kube-system edit daemonset NAME`.',
   fails: 'status',

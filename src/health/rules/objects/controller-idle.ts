@@ -9,9 +9,9 @@ export const controllerIdle: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'The scheduler or the controller manager does no work',
-  why: 'Only the holder of its Lease works. Without one, running pods go on, and nothing new is created, scheduled or cleaned up.',
+  why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
   remedy:
-    'Read its log on each control plane with `ichor logs`. If the holder is no control plane, delete the Lease in kube-system.',
+    'Read its log on each control plane with `ichor logs`. If the holder is not a control plane, delete the Lease in kube-system.',
   find: (evidence) =>
     ['kube-controller-manager', 'kube-scheduler'].flatMap((subject) => {
       const { leases = [], backlog = [] } = evidence.kubernetes ?? {};

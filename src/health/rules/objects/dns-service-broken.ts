@@ -11,7 +11,7 @@ export const dnsServiceBroken: Rule = {
   title: 'The Service kube-dns does not lead to CoreDNS',
   why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
   remedy:
-    "Run `kubectl -n kube-system edit service kube-dns`. Talos' own has the selector k8s-app=kube-dns, and the port and target port 53.",
+    "Run `kubectl -n kube-system edit service kube-dns`. Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
   find: onCluster((evidence) => {
     const service = serviceNamed(evidence, DNS_SERVICE);
     if (service === undefined) return false;

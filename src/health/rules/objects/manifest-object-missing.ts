@@ -25,7 +25,7 @@ export const manifestObjectMissing: Rule = {
   }),
 };
 
-/** Only Cilium's config is read. Any other CNI than flannel may do kube-proxy's work too. */
+/** Only Cilium's config is read, although any CNI except flannel may replace kube-proxy. */
 function isReplaced(manifest: string, evidence: Evidence): boolean {
   const { kubernetes, networkAgents = [] } = evidence;
   if (manifest === '05-flannel')

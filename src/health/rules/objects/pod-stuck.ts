@@ -6,7 +6,7 @@ const NOT_CREATED =
   /^(ContainerCreating|CreateContainer(Config)?Error|RunContainerError|StartError|InvalidImageName|ErrImageNeverPull)$/;
 /** A pod that is merely pulling its image often has these events from its first seconds. */
 const PASSING = /nodes are available|no nodes available|failed to sync \w+ cache|not registered|network is not ready/;
-/** These have rules of their own. */
+/** Static pods have their own rules. */
 const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-/;
 
 export const podStuck: Rule = {

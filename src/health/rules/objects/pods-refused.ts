@@ -8,7 +8,7 @@ export const podsRefused: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: "The API server refuses a workload's pods",
-  why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Pods that run go on, and cannot be replaced.',
+  why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Existing pods keep running, but cannot be replaced.',
   remedy: 'Change or delete what the message names, or make the workload comply.',
   texts: { apiserver: ['exceeded quota', 'error looking up service account', 'denied the request'] },
   find: ({ kubernetes }) =>

@@ -6,7 +6,7 @@ import type { Rule } from '../../rule.ts';
 const FAILURE =
   /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
 const RECENT_MS = 45_000;
-/** One broken connection fails all its watches at once, which is no repetition. */
+/** Errors must span this long to count as repeated, since one broken connection fails all its watches at once. */
 const REPEATED_MS = 5_000;
 
 export const systemPodErrors: Rule = {
@@ -39,7 +39,7 @@ export const systemPodErrors: Rule = {
       const recent = lines.filter(({ at, text }) => now - at < withinMs && FAILURE.test(text));
       const [first, last] = [recent[0], recent.at(-1)];
       if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
-      // A single domain with dead name servers makes CoreDNS log the same.
+      // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.
       return {
         node,
         involves: namesOf(planesOf(evidence)),

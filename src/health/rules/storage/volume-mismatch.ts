@@ -8,7 +8,7 @@ export const volumeMismatch: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume on the disk has another format than the config says',
   why: 'A partition of that name is left from earlier, or the config has lost its encryption settings.',
-  remedy: 'Put the old settings back. If the data may go: `ichor wipe NODE VOLUME`.',
+  remedy: 'Put the old settings back. If the data is not needed, run `ichor wipe NODE VOLUME`.',
   texts: { talos: ['filesystem type mismatch', 'no encryption config provided'] },
   find: inVolumes,
 };

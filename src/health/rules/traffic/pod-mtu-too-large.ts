@@ -13,7 +13,7 @@ export const podMtuTooLarge: Rule = {
     const name =
       addresses.find(({ address }) => address.startsWith(`${facts.kubernetesNode?.internalIps[0]}/`))?.linkName ?? '';
     const own = links.find(({ names }) => names.includes(name))?.mtu ?? Infinity;
-    // A bridge without pods falls back to 1500, so a tunnel says more.
+    // Prefer a tunnel's MTU, since a bridge without pods falls back to 1500.
     const pods = ['flannel.1', 'vxlan.calico', 'cilium_vxlan', 'cni0'].flatMap((one) =>
       links.filter(({ names }) => names.includes(one)),
     )[0];

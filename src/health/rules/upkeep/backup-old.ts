@@ -13,7 +13,7 @@ export const backupOld: Rule = {
   find: onCluster(({ backups, at }) => {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;
     const { maxAgeMs, hasJob } = backups;
-    // Copies from before upgrades do not count, nor those dated far ahead: they would hide a job that has stopped.
+    // Ignore automatic pre-upgrade backups and those dated far in the future: they would hide a job that has stopped.
     const counted = backups.listed.value.filter(
       ({ source, takenAt }) => source !== 'automatic' && takenAt <= at + maxAgeMs,
     );

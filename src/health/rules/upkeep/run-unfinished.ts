@@ -6,7 +6,7 @@ export const runUnfinished: Rule = {
   part: 'upkeep',
   reads: ['observation'],
   title: 'A run of Ichor has not finished',
-  why: 'It was stopped, or has failed, before it could take back its temporary changes.',
+  why: 'It was stopped, or has failed, before it could revert its temporary changes.',
   remedy: 'Run `ichor apply`.',
   severity: 'warning',
   find: either(
