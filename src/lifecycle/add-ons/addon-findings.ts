@@ -1,4 +1,4 @@
-/** What a plan says about an add-on besides its steps. */
+/** The findings that a plan reports about an add-on. */
 import { immutableText } from '../../addons/obstacles.ts';
 import type { Recipe } from '../../addons/recipe.ts';
 import { skippedMinor, type VersionChange } from '../../addons/upgrade-path.ts';
@@ -7,7 +7,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 
-/** Where the cluster differs from the file, or may differ, and no step changes that. */
+/** Reports known or possible differences from the file that no step changes. */
 export function stateFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
   const { addon, title, adopts, overwrites } = wanted;
   const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};
@@ -49,7 +49,7 @@ function ownerFinding(title: string, { name, owner, version, ignored }: ForeignA
   };
 }
 
-/** The errors among these keep the update out of the plan. */
+/** Checks an update. An error finding keeps the update out of the plan. */
 export function updateFindings(
   { product, title }: Recipe,
   change: VersionChange | undefined,

@@ -1,4 +1,4 @@
-/** What an observation means for one add-on. The planner and the steps both ask here, so they never disagree. */
+/** Derives an add-on's state from an observation. The planner and the steps share this code, so they never disagree. */
 import type { AddonObservation, ForeignAddon } from '../../kubernetes/addons/observe.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Recipe } from '../../addons/recipe.ts';
@@ -15,9 +15,9 @@ export type WantedAddon = {
   title: string;
   product: string;
   digest: string;
-  /** A new cluster gets it once, and a change of the file does not apply it again. */
+  /** The add-on is installed once; later changes to the file do not reapply it. */
   isOnce?: true;
-  /** It is taken from its present owner. */
+  /** Ichor takes the add-on over from its current owner. */
   adopts?: true;
   /** Other people's edits are undone. */
   overwrites?: true;
@@ -51,11 +51,11 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonSt
   if (foreign !== undefined) return wanted.adopts === true;
   if (installed?.digest === undefined) return true;
   if (wanted.isOnce === true) return false;
-  // An add-on without objects ran before Ichor came.
+  // An add-on without recorded objects was installed before Ichor managed the cluster.
   return installed.digest !== wanted.digest || (installed.size > 0 && installed.changes !== undefined);
 }
 
-/** What Ichor has to write besides that: credentials, deleted objects, and edits that it may undo. */
+/** Lists the writes needed apart from an update: credentials, deleted objects, and edits that may be undone. */
 export function repairsOf(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
   return [

@@ -7,13 +7,13 @@ import type { Finding } from '../../spec/finding.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 
-/** Once it runs, Git's tool changes it, and not the cluster file. */
+/** True if the CNI was installed from Git, so that the GitOps tool updates it and the cluster file does not. */
 export function isGitsOwn(cluster: Cluster, installed: string | undefined): boolean {
   const { argocd, flux } = gitOpsOf(cluster);
   return installed?.startsWith(FROM_GIT) === true && (argocd ?? flux)?.repo !== undefined;
 }
 
-/** Where version and values come from, as the end of a reason. */
+/** A suffix for a step's reason that names the source of the version and values. */
 export function originText({ cniInGit }: Observation): string {
   if (cniInGit === undefined) return '';
   if (cniInGit.kind === 'unread' || cniInGit.value === null)

@@ -1,5 +1,5 @@
 /**
- * What a feature needs on its nodes before its part in the cluster may come: a provisioner without its volume fills the system disk, and a device
+ * Checks a feature's node prerequisites before its add-on is installed. A provisioner without its volume fills the system disk, and a device
  * plugin that starts before its driver finds nothing.
  */
 import { needsKubernetes, type NodeProbe, type Probe } from '../../catalog/probes/probe.ts';
@@ -40,7 +40,7 @@ export async function featureGate(
   return undefined;
 }
 
-/** Whether the cluster has what the feature needs there, from whomever. Objects that come with the machine config prove nothing. */
+/** True if the feature's workloads already run, whoever installed them. Objects from the machine config do not count. */
 export async function runsAlready(
   feature: string,
   cluster: Cluster,
@@ -57,7 +57,7 @@ export async function runsAlready(
   return answers.every(({ kind }) => kind === 'holds');
 }
 
-/** Devices that some node offers come from a plugin that runs, whatever it is called. Undefined for a feature without any. */
+/** True if each device is allocatable on some node, which proves that a plugin runs. Undefined if the feature has no devices. */
 async function areOffered(
   probes: readonly Probe[],
   session: KubernetesSession,
@@ -70,7 +70,7 @@ async function areOffered(
 }
 
 function isOfNode(probe: Probe): probe is NodeProbe {
-  // Labels of the machine config are there before the add-on; others come with it.
+  // Labels from the machine config exist before the add-on does; the add-on sets the other labels.
   if (probe.kind === 'node-label') return probe.setBy !== undefined;
   return !needsKubernetes(probe) && probe.kind !== 'unseen' && probe.kind !== 'gate';
 }

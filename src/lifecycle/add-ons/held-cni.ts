@@ -1,4 +1,4 @@
-/** A CNI that replaces kube-proxy must go on with that until kube-proxy runs: else nothing serves the cluster's services. */
+/** Delays a change to a CNI that replaces kube-proxy until kube-proxy runs. Otherwise nothing would route Service traffic. */
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -11,7 +11,7 @@ export function heldCni({ input: { cluster, observation } }: Draft): Finding | u
   if (!cluster.network.kubeProxy || !differences.some(switchesProxyOn)) return undefined;
   return {
     ...byRule('cni-waits-for-kube-proxy'),
-    message: 'the CNI is changed when kube-proxy runs: until then it serves the services',
+    message: 'the CNI is not changed until kube-proxy runs, because the CNI still routes Service traffic',
     hint: '`ichor apply --confirm sync:manifests` starts kube-proxy, and then changes the CNI.',
   };
 }

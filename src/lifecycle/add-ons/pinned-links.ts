@@ -5,7 +5,7 @@ import type { CniWants } from '../../spec/model.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
 export interface PinnedLinks {
-  /** `devices` */
+  /** The path in the chart's values, such as `devices`. */
   readonly setting: string;
   readonly names: readonly string[];
   matches(link: string): boolean;
@@ -21,7 +21,7 @@ export async function missingLinks({
   signal,
   values,
 }: Pick<StepContext, 'cluster' | 'reach' | 'signal'> & {
-  /** In place of those of the cluster file. */
+  /** Replaces the values from the cluster file. */
   readonly values?: Fields;
 }): Promise<string | undefined> {
   const { cni } = cluster.network;
@@ -32,7 +32,7 @@ export async function missingLinks({
     const connection = await reach.reach(name, 'quick', signal);
     if (connection.kind === 'closed' || connection.reached.kind !== 'secure') continue;
     const found = await createNodeReader(connection.session, signal).links();
-    // Links of pods come and go.
+    // Ignore the short-lived veth links of pods.
     const links = found.filter(({ type, kind }) => type !== 'loopback' && kind !== 'veth').map((link) => link.name);
     const missing = pinned.find((setting) => !links.some((link) => setting.matches(link)));
     if (missing !== undefined)
@@ -61,7 +61,7 @@ function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[]
   return present({ setting: 'calicoNetwork.nodeAddressAutodetectionV4.interface', names, matches });
 }
 
-/** Calico's are regular expressions of Go. What JavaScript cannot read, such as `(?i)eth`, is taken for right. */
+/** Calico uses Go regular expressions. A pattern that JavaScript cannot parse, such as `(?i)eth`, counts as a match. */
 function matchesInGo(expression: string, link: string): boolean {
   try {
     return new RegExp(expression).test(link);

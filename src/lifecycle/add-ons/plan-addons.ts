@@ -114,7 +114,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
-  // The update needs it unless the file now has the edited values, which only its rendering shows.
+  // The update needs this consent unless the file now has the edited values, which is known only after rendering.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
     const loss = `the update of ${recipe.title} undoes other people's edits; without this consent it stops if it meets one`;
     asks(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
@@ -140,7 +140,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   return { args, findings };
 }
 
-/** Undefined for an add-on that is as the file wants it, and ready. */
+/** Returns undefined if the add-on matches the file and is ready. */
 function installStep(
   draft: Draft,
   recipe: Recipe,
@@ -190,7 +190,7 @@ function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefi
       addon: recipe.name,
       title: recipe.title,
       workloads: followsUpdate ? undefined : installed?.stale,
-      // An update that has begun in a window is finished.
+      // A restart that completes an update does not wait for another maintenance window.
       disruptsPods: (disruptsPods(recipe) && install?.args.disruptsPods !== true) || undefined,
       wayBack: install?.args.wayBack,
     },
@@ -204,7 +204,7 @@ function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefi
   });
 }
 
-/** Nodes that register in this plan: the CNI's agent comes to them by itself. */
+/** Nodes that register during this plan. The CNI's agent starts on them automatically. */
 function joiningNodes({ steps, input }: Draft): readonly string[] {
   return steps.flatMap(({ kind, node = '' }) =>
     kind === 'node-ready' && registeredNode(node, input.observation) === undefined ? node : [],
@@ -221,9 +221,9 @@ function installText({ name, title }: Recipe, { installed, foreign }: AddonState
   return `the cluster has no ${title}${name === 'cni' ? originText(seen) : ''}`;
 }
 
-/** A feature comes after what Git brings, which may have it, and after its nodes are what they are to be. */
+/** The steps that an add-on waits for. A feature waits for GitOps, which may install it, and for the changes to its nodes. */
 function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }: Recipe): readonly string[] {
-  // Until the control planes have given an address up, nobody else may announce it.
+  // The add-on must not announce an address until the control planes have released it.
   if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));
   if (name === 'cni' || onlyMissing === true) return [];
   const network = [
@@ -248,7 +248,7 @@ function apiOutages({ input, steps }: Draft): readonly string[] {
 
 const CHANGE_CONFIGS: ReadonlySet<string> = new Set(['change-config', 'change-network', 'reboot-for-config']);
 
-/** Before there is a pod network, only its own pods run, and with `cni: none` somebody else must install it. */
+/** True if the file leaves the CNI to the user (`cni: none`) and no node is Ready, so other pods cannot run yet. */
 function lacksNetwork({ input }: Draft): boolean {
   const { cni } = input.cluster.network;
   if (cni.kind !== 'none' || cni.install !== undefined) return false;

@@ -1,6 +1,6 @@
 /**
- * A feature is taken away in the reverse order of its coming: what runs in the cluster goes before its nodes lose the extensions, mounts and labels
- * that it needs. Longhorn without iSCSI loses its volumes.
+ * Removes a feature's add-on before its nodes lose the extensions, mounts and labels that it needs. For example, Longhorn loses its volumes
+ * without iSCSI.
  */
 import type { Draft } from '../core/step/draft.ts';
 import { undecidedFeatures } from './steps/remove-addon.ts';

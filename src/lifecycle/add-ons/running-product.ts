@@ -1,4 +1,4 @@
-/** A network plugin or GitOps tool that runs in the cluster already, beside what the file asks for. */
+/** Detects a running CNI or GitOps tool that conflicts with the one in the file. */
 import type { RunningProduct } from '../../kubernetes/addons/observe.ts';
 import type { PlatformObservation } from '../../observe/facts/observation.ts';
 
@@ -21,7 +21,7 @@ export function otherProduct(
 ): { readonly message: string; readonly hint: string } | undefined {
   const { addon, product, title } = step.args;
   const all = runningFor(step, platform);
-  // The tool of the file may have installed the other one from Git.
+  // The file's GitOps tool may have installed the other tool from Git.
   const isShared = !isNetwork(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);
   const installed = platform.addons.find(
@@ -41,7 +41,7 @@ export function otherProduct(
       };
 }
 
-/** `cilium 1.20.0` */
+/** Extracts the product from a title such as `cilium 1.20.0`. */
 function nameOf(title: string): string | undefined {
   return title.split(' ')[0];
 }

@@ -1,4 +1,4 @@
-/** Talos' controllers follow a new config or a boot within seconds. A run gives them that time before it calls a setting not in effect. */
+/** Talos' controllers need a few seconds after a config change or boot. A run waits for them before it reports a setting as not in effect. */
 import { monotonic, sleep } from '../../base/system.ts';
 import { EFFECT_FACTS, notInEffectOn } from '../config/index.ts';
 import type { Plan } from '../core/plan/plan.ts';

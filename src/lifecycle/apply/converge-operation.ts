@@ -23,15 +23,15 @@ import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '.
 import { awaitEffects } from './await-effects.ts';
 import { planCluster } from './planner.ts';
 
-/** For parts that come up by themselves once every step is done: the last pods, CoreDNS. */
+/** How long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_PATIENCE_MS = 10 * 60_000;
-/** For the static pods of one node that was rebuilt. What fails longer has another cause. */
+/** How long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
 const REBUILT_PATIENCE_MS = 3 * 60_000;
 
 export interface ConvergeWork {
-  /** Only these are changed; all are observed. */
+  /** The nodes to change. All nodes are still observed. */
   readonly nodes?: ReadonlySet<string> | undefined;
-  /** It is the last part of a rebuild. */
+  /** Set if this run is the last phase of a rebuild. */
   readonly rebuilds?: RebuildScope | undefined;
 }
 
@@ -41,7 +41,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
-    // A rebuild asks for an empty cluster.
+    // A rebuild is meant to give an empty cluster, so unused backups are not reported.
     ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
     plan(input) {
       const whole = planCluster(input);
@@ -58,8 +58,8 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
 }
 
 /**
- * `apply` with nobody watching. With `leftovers` it only takes back what an interrupted run has left in the cluster. Where the cluster was not
- * healthy before, its health at the end says nothing about the run, and is not waited for.
+ * Runs `apply` unattended. With `leftovers` it only cleans up after an interrupted run. If the cluster was unhealthy before, the run does not
+ * wait for it to be healthy, since that would say nothing about the run.
  */
 export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean): Operation {
   return {
@@ -74,13 +74,13 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
     },
     perform: (run) =>
       work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
-    // A rebuild is a person's work: its marks stay.
+    // Keep the rebuild marks: only a user finishes a rebuild.
     end: (run) =>
       work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing of an earlier run is left' },
   };
 }
 
-/** `apply` ends an interrupted rebuild as well: else the next `ichor rebuild` would only continue it. */
+/** `apply` also finishes an interrupted rebuild. Otherwise the next `ichor rebuild` would only resume the old one. */
 async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
   const isWhole = nodes === undefined || rebuilds === 'cluster';
   const marked = input.observation.nodes
@@ -96,9 +96,9 @@ async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: Co
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
   const { parts, input, steps, request, progress, signal } = run;
-  // Before anything is sent: if a run is killed, it must be known which settings came from the file.
+  // Record which settings come from the file before sending any, in case the run is killed.
   await parts.recordApplied?.('begun', input.observation, signal);
-  // What a run prepares for, or waits for, may take until the window is over.
+  // Check the window again for each step: it may close while the run prepares or waits.
   const isInTime: Engine['isInTime'] = (step, observation) =>
     lookAtWindow(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
@@ -128,7 +128,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   } = run;
   await parts.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
-  // The second Node of a killed rename is not Ready, and stays while the step waits for its window.
+  // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
   const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
@@ -147,7 +147,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
       message: barring.message,
       ...(barring.hint === undefined ? {} : { hint: barring.hint }),
     };
-  // The parts of images and features come with the steps that wait for their window.
+  // Skip the checks of image and feature components while steps that may install them are deferred.
   const isAll = (plan.held ?? plan.left) === undefined;
   const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
@@ -165,10 +165,10 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
 
 /** A VIP whose owner was cut off moves when its etcd lease of a minute ends. */
 const SETTLE_MS = 90_000;
-/** These pass some seconds after a kubelet has started. */
+/** Checks that pass only a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
-/** No run waits for an advisory rule. One that does not wait for the whole cluster still lets the pods of its nodes start. */
+/** A run never waits for an advisory rule. Even a run that does not wait for cluster health waits for its nodes' pods to start. */
 function patienceOf({ progress }: Run, checksMs: number): Patience {
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
@@ -188,7 +188,7 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[])
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
 
-/** What a run has done, for an ending that goes on to what is left. Empty if it has changed nothing. */
+/** Names what the run changed, as a prefix for the message about pending changes. Empty if nothing changed. */
 function changedText({ progress }: Run): readonly string[] {
   const steps = progress.outcomes.flatMap(({ kind, step }) => (kind === 'done' && step.impact !== 'none' ? step : []));
   return steps.length === 0 ? [] : [`changed ${nodesText(steps.flatMap(({ node }) => node ?? [])) || 'the cluster'}`];
@@ -220,7 +220,7 @@ function pendingEnding(plan: Plan): Ending | undefined {
   return undefined;
 }
 
-/** For a run on some nodes: that they are done proves nothing about the cluster. */
+/** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */
 function partText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;

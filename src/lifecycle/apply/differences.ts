@@ -14,12 +14,12 @@ import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts
 import { kindOf, sends } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 
-/** `isKubernetesNext`: its upgrade comes after the steps of this plan, in the same run. */
+/** `isKubernetesNext` means that the same run upgrades Kubernetes after this plan's steps. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
   const endpoint = missingEndpoint(draft.input.cluster, draft.input.observation);
   const all = draft.input.observation.nodes.flatMap((observed) => {
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
-    // Its error says it all: most of the config differs between the roles.
+    // The `role-changed` error is enough: most of the config differs between roles.
     if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
     return configDifferences(draft, node, observed, {
       isLater: isKubernetesNext ? isKubernetesImage : () => false,
@@ -31,7 +31,7 @@ export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): 
 
 const CONFIRM = /(?<=`--confirm )[^`]+(?=`)/;
 
-/** Where nodes wait for the same reason, a person names all of them in one command. */
+/** Merges the `--confirm` values of nodes that wait for the same reason, so that one command covers them all. */
 function withOneCommand(differences: readonly NodeDifference[]): readonly NodeDifference[] {
   const names = new Map<string, Set<string>>();
   const reasonOf = ({ why }: NodeDifference): string => why.replace(CONFIRM, '');
@@ -127,18 +127,18 @@ const MADE_BY_OTHERS =
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
 const ONLY_REGISTERED =
-  'a kubelet names its taints only when it registers: its config follows when the node is reinstalled. `taints:` of the file reach a running Node';
+  'a kubelet sets its taints only when it registers, so its config is updated when the node is reinstalled. Use `taints:` in the file to taint a running Node';
 
 const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
 
 interface Hindrances {
-  /** Keeps the whole cluster from being changed at present. */
+  /** Why the cluster cannot be changed now. */
   readonly unrest: string | undefined;
-  /** Keeps even changes from this node that restart nothing. */
+  /** Why even changes that restart nothing are withheld from this node. */
   readonly held: string | undefined;
-  /** Keeps this node from it. */
+  /** Why this node is not ready for a change. */
   readonly unready: string;
-  /** Its network changes only when the user names it. */
+  /** A network change on this node still needs the user's consent. */
   readonly needsWord: boolean;
   readonly endpoint: MissingEndpoint | undefined;
 }
@@ -150,7 +150,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
   if (difference.awaitsUpgrade === true) return 'it follows once the node runs the Talos version of the file';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
-    return 'it stays while the Kubernetes API does not answer: only that knows whether the file had it. `ichor apply --prune` removes it anyway';
+    return 'it stays while the Kubernetes API does not answer: the record of whether it came from the file is stored there. `ichor apply --prune` removes it anyway';
   if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
   if (effect?.kind === 'kubernetes' && !isOfCni(difference) && change === 'removed' && mayGo !== true)
     return MADE_BY_OTHERS.replace('--prune', '--prune --confirm sync:manifests');
@@ -169,8 +169,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
           : unready)
       );
     case 'kubernetes':
-      if (isOfCni(difference))
-        return 'the CNI of a running cluster is not exchanged: write the one that it has into the file';
+      if (isOfCni(difference)) return 'the CNI of a running cluster is not exchanged: set the running CNI in the file';
       if (!isOfTalosManifests(difference))
         return 'such a document is not added or deleted on a running node: keep it, and switch it with `enabled`';
       if (isOfManifest(difference) && change === 'removed')
@@ -208,7 +207,9 @@ function whyInert(
   return [
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),
-    ...(isManifest ? ['its inline manifests have every object of the file, in another text or beside others'] : []),
+    ...(isManifest
+      ? ['its inline manifests have every object of the file, formatted differently or along with other objects']
+      : []),
   ].join('; ');
 }
 
@@ -218,7 +219,7 @@ function isOfInstallDisk({ document, path }: ConfigDifference): boolean {
     : document === 'UnattendedInstallConfig' && path.startsWith('provisioning.diskSelector');
 }
 
-/** Another way to name the disk that it runs from. */
+/** True if the config's install disk resolves to the node's current system disk. */
 function hasWantedDisk(config: string, { facts }: NodeObservation): boolean {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);

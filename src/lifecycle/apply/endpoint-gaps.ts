@@ -1,4 +1,4 @@
-/** Names the restarts of API servers during which the endpoint is silent, because no other control plane can take it over. */
+/** Reports API server restarts that interrupt the endpoint because no other control plane can take it over. */
 import { plural } from '../../base/plural.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';

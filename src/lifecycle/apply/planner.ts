@@ -1,6 +1,6 @@
 /**
- * From the wanted cluster and an observation to a plan: pure, no clock, no I/O. Things that exist already are not planned; facts that could
- * not be read are planned as if the step was needed, since each step looks again before it acts.
+ * Computes a plan from the desired cluster and an observation, without clock or I/O. If a fact could not be read, its step is planned anyway,
+ * since each step observes again before it acts.
  */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
@@ -125,7 +125,7 @@ export function planCluster(given: PlanInput): Plan {
     ...olderMemberFindings(draft),
     ...bootMediaFindings(cluster, observation, rendered),
   );
-  // A node that joined or was upgraded now would belong to one of two clusters, and it is not decided which one is right.
+  // With two separate etcd clusters, plan nothing: it is unknown which one a joining or upgraded node should belong to.
   if (separateEtcds(observation).length > 0) return planOf(draft);
   for (const name of barredNodes(draft.findings)) draft.barred.add(name);
   const versions = planVersions(input, draft.barred);
@@ -149,7 +149,7 @@ function inTurns({ input: { cluster, observation }, steps }: Draft): readonly St
   });
 }
 
-/** After all other steps. What differs and has no step by then is left alone. */
+/** Plans the Kubernetes upgrade after all other steps, then records the differences that no step changes. */
 function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): readonly Finding[] {
   const findings = [
     ...(kubernetes === undefined ? [] : planKubernetesUpgrade(draft, kubernetes)),
@@ -160,7 +160,7 @@ function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): rea
   return findings;
 }
 
-/** A node that only tries its config gets nothing else until that is decided; the next round plans the rest. */
+/** A node with a config in try mode gets no other steps until the try ends; the next round plans the rest. */
 function untilTriesEnd({ steps, input }: Draft): readonly Step[] {
   const trying = new Set(input.observation.nodes.filter(triesConfig).map(({ node }) => node));
   if (trying.size === 0) return steps;

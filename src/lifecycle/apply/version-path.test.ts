@@ -64,7 +64,7 @@ test('a node that keeps its Talos and its kubelet does not hold the others', () 
 });
 
 test.each([
-  ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'does not go back'],
+  ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'cannot be downgraded'],
   ['an old Kubernetes that stays', versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']), 'which the file keeps'],
 ])('%s has no path, and it says why', (_, wish, why) => {
   expect(versionPath(wish)).toEqual({

@@ -1,6 +1,6 @@
 /**
- * The versions that a cluster passes through on its way to those of the file: Talos minor by minor, Kubernetes minor by minor, each pair on the way one
- * that Talos supports. A run makes one of these stages after the other, and plans each from what it sees then.
+ * Computes the upgrade path to the file's versions. Talos and Kubernetes each advance one minor at a time, through combinations that Talos
+ * supports. A run plans each stage from a fresh observation.
  */
 import { nextKubernetes } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, minorOf } from '../../catalog/version.ts';
@@ -9,7 +9,7 @@ import { runsKubernetes, upgradePath } from '../../catalog/versions.ts';
 export interface VersionStage {
   readonly part: 'talos' | 'kubernetes';
   readonly version: string;
-  /** Of Talos: those that go there in this stage. */
+  /** The nodes that a Talos stage upgrades. */
   readonly nodes: readonly string[];
 }
 
@@ -17,7 +17,7 @@ export interface NodeVersions {
   readonly node: string;
   readonly runs: string;
   readonly wants: string;
-  /** The version that the file wants of its kubelet; it may be older than that of the cluster. */
+  /** The node's kubelet version in the file, which may be older than the cluster's version. */
   readonly kubelet?: string;
 }
 
@@ -25,21 +25,21 @@ export interface ClusterVersions {
   readonly talos: readonly NodeVersions[];
   /** Absent while Kubernetes does not answer. */
   readonly kubernetes?: {
-    /** Of the control planes. */
+    /** The version that the control planes run. */
     readonly runs: string;
     readonly wants: string;
-    /** A kubelet or kube-proxy has an older minor, and is still to follow. */
+    /** A kubelet or kube-proxy still runs an older minor. */
     readonly isUnfinished?: boolean;
   };
 }
 
 export interface VersionPath {
   readonly stages: readonly VersionStage[];
-  /** The part that cannot continue before it is at the version of the file, and why. */
+  /** The component that cannot reach the file's version, and why. */
   readonly stuck?: { readonly part: VersionStage['part']; readonly why: string };
 }
 
-/** Talos goes first wherever it supports the current Kubernetes: the newer Talos supports the newer Kubernetes. */
+/** Upgrades Talos first if its next version supports the running Kubernetes, since newer Kubernetes needs newer Talos. */
 export function versionPath(versions: ClusterVersions): VersionPath {
   const stages: VersionStage[] = [];
   let { talos, kubernetes } = versions;
@@ -63,9 +63,9 @@ export function versionPath(versions: ClusterVersions): VersionPath {
       return stuckAt(
         stages,
         'kubernetes',
-        `Kubernetes does not go back from ${kubernetes.runs} to ${kubernetes.wants}`,
+        `Kubernetes cannot be downgraded from ${kubernetes.runs} to ${kubernetes.wants}`,
       );
-    // A killed run or a closed window has left it so. Going on would make that node skip minors, or leave the supported skew.
+    // Finish a minor that a killed run or closed window left incomplete. Otherwise a node would skip minors or exceed the supported skew.
     const stage =
       kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
     const unfit = talos.find((node) => !runsKubernetes(node.runs, lowerOf(stage, node.kubelet)));

@@ -17,13 +17,13 @@ import { pathText, versionPath, type ClusterVersions, type VersionStage } from '
 export interface PlannedVersions {
   /** The image that each node should run now; nodes that wait for another stage are left out. */
   readonly images: ReadonlyMap<string, WantedImage>;
-  /** Where Kubernetes goes now; absent while Talos goes first. */
+  /** The Kubernetes version of this stage; absent in a Talos stage. */
   readonly kubernetes?: string;
   /** Kubernetes changes in this stage or a later one. */
   readonly isMoving?: boolean;
-  /** All stages, where there are several. */
+  /** All stages, if there are several. */
   readonly path?: Plan['path'];
-  /** The Talos that nodes run after the last stage; only of those that get another one. */
+  /** The final Talos version of each node whose version changes. */
   readonly lastTalos?: ReadonlyMap<string, string>;
   readonly findings: readonly Finding[];
 }
@@ -33,7 +33,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
   const path = versionPath(versionsIn(input));
   const [stage] = path.stages;
   const kubernetes = tagOf(cluster.kubernetes);
-  // No stage begins when the last one cannot be reached: some of them have no way back.
+  // Start no stage if the last one is unreachable, because some stages cannot be undone.
   if (path.stuck?.part === 'kubernetes')
     return {
       images: stage === undefined ? images : withoutWaiting(input, images),
@@ -74,7 +74,7 @@ function versionsIn(input: PlanInput): ClusterVersions {
   return { talos, kubernetes: { runs, wants: tagOf(cluster.kubernetes), isUnfinished } };
 }
 
-/** The versions of kubelets and of kube-proxy that the file wants newer. */
+/** The running kubelet and kube-proxy versions that are older than the file's. */
 function followers({ cluster, observation, rendered }: PlanInput): readonly string[] {
   const kubelets = cluster.nodes.flatMap(({ name }) => {
     const facts = nodeIn(observation, name)?.facts;
@@ -97,7 +97,7 @@ function talosOf(observation: Observation, name: string): string | undefined {
   return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;
 }
 
-/** While Kubernetes goes first, nodes whose next Talos would not run it wait. */
+/** Keeps only the images of nodes that need no change of Talos version; the other nodes wait for their stage. */
 function withoutWaiting(
   { observation }: PlanInput,
   images: ReadonlyMap<string, WantedImage>,
@@ -126,7 +126,7 @@ function imagesAt(
   );
 }
 
-/** An installer that the file names itself exists in one version: then the plan says that it skips some. */
+/** The image for an intermediate version. A custom installer has only one version, so the plan then reports skipped versions. */
 function imageOnTheWay({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
   if (compareVersions(version, last.talos) === 0) return last;
   const image = wantedImage(imageOf(cluster, { ...node, talos: version }));
@@ -137,7 +137,7 @@ function stuckFinding(why: string, runs: string | undefined): Finding {
   return {
     ...byRule('kubernetes-upgrade'),
     message: why,
-    hint: `Write a version into the file that can be reached${runs === undefined ? '' : `: ${runs} or later`}.`,
+    hint: `Set a reachable version in the file${runs === undefined ? '' : `: ${runs} or later`}.`,
   };
 }
 

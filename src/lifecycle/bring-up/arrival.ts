@@ -1,4 +1,4 @@
-/** The steps until a node runs its config: its machine is made, found, given the config and installed. */
+/** Plans the steps that create a node's machine, find it, send its config and install Talos. */
 import { optional } from '../../base/record.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
@@ -89,14 +89,14 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
   });
 }
 
-/** Control planes also follow the form of the first one, so that they all get the same defaults. */
+/** The older Talos version whose config format to use, if any. All control planes follow the first one, so that they get the same defaults. */
 function earlierForm(draft: Draft, node: NodeSpec): string | undefined {
   const { cluster, observation } = draft.input;
   const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
   return models.flatMap(({ name }) => olderInstall(nodeIn(observation, name), configOf(draft, name)) ?? [])[0];
 }
 
-/** A silent machine is known to be new only by evidence: the cluster does not know it, or there is no cluster yet. */
+/** An unreachable machine may already be a running node, unless the cluster does not know it or does not exist yet. */
 function mayRunAlready(draft: Draft, { node, reached }: NodeObservation): boolean {
   const { observation } = draft.input;
   if (reached.kind !== 'unreachable' || wasPlanned(draft, `create-vm/${node}`)) return false;
@@ -105,7 +105,7 @@ function mayRunAlready(draft: Draft, { node, reached }: NodeObservation): boolea
     : mayClusterExist(draft);
 }
 
-/** Up to Talos 1.12 a node first answers with its config when it has booted from its disk. */
+/** Up to Talos 1.12, a configured node does not answer until it has booted from disk. */
 function answersLate({ talos }: NodeSpec): boolean {
   return !isAtLeastMinor(talos, '1.13');
 }

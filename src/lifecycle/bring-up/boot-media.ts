@@ -1,6 +1,6 @@
 /**
- * Machines that wait in an older Talos than they are to run: an old stick, or images on the boot server that nobody renewed. Such a Talos
- * installs the new one gladly, but refuses a config with documents that came later, and says so only when the config is sent.
+ * Detects machines in maintenance mode that booted an older Talos than the file's, such as from an old USB drive or boot image. The old Talos
+ * can install the new one, but rejects newer config documents, and only when the config is sent.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, tablesOf } from '../../catalog/versions.ts';
@@ -44,7 +44,7 @@ function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
   });
 }
 
-/** Before a reset: without its config, the node waits in the Talos that it has now. */
+/** Warns before a reset if the installed Talos, which the node runs afterwards, would reject its config. */
 export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config: string): readonly Finding[] {
   const talos = valueOf(seen.facts.talos);
   if (talos === undefined || unknownKinds(kindsIn(config), talos).length === 0) return [];
@@ -74,7 +74,7 @@ function kindsIn(config: string): readonly string[] {
 
 export function unknownKinds(written: readonly string[], talos: string): readonly string[] {
   if (isNewerThanCatalogue(talos)) return [];
-  // Kinds that the oldest Talos with a table does not know are unknown to still older ones, too.
+  // For a Talos older than the catalogue, use the oldest table: a kind missing there is missing in older versions too.
   const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? tablesOf(talos) : OLDEST).minor);
   // A later patch release may add a kind, but not one that came with a later minor.
   const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);

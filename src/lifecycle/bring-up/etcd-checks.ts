@@ -1,7 +1,4 @@
-/**
- * What a person must decide about etcd: control planes that were wiped beside one that was kept, a majority that is lost, two clusters
- * where there should be one, and alarms.
- */
+/** Reports etcd problems that the user must resolve: one kept control plane among wiped ones, lost quorum, two separate clusters, and alarms. */
 import { counted, plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
@@ -36,17 +33,17 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
   const kindsOf = (plane: Plane): string | undefined => valueOf(plane.seen.facts.etcd)?.kind;
   const silent = planes.filter((plane) => kindsOf(plane) === 'silent');
   const empty = planes.filter((plane) => kindsOf(plane) === 'none');
-  // Some etcd answers: the others join it.
+  // If any etcd member answers, the other control planes join it.
   if (planes.some((plane) => kindsOf(plane) === 'member'))
     return areAllMembersSeen(planes, silent) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
-  // A majority that only has to start needs no advice.
+  // No advice is needed if a majority has its data and is still starting.
   if (empty.length * 2 >= planes.length) return silent.map((plane) => keptFinding(plane, empty));
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
 }
 
 /**
- * Then no entry on the list of members is left for a control plane whose etcd does not answer. The members must be more than those: else they may
- * be a second cluster, and the silent ones have the data that counts.
+ * True if every listed member answers, so the silent control planes cannot be members. The members must outnumber the silent nodes; otherwise
+ * they may be a second cluster, and the silent nodes may hold the real data.
  */
 function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): boolean {
   const members = planes.flatMap(({ seen }) => {
@@ -58,12 +55,12 @@ function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): 
   return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
 }
 
-/** An etcd that runs may have joined since the others were asked. */
+/** A running etcd does not count: it may have joined since the member list was read. */
 function hasStopped({ facts }: NodeObservation): boolean {
   return ['Failed', 'Waiting'].includes(valueOf(facts.etcd)?.service ?? '');
 }
 
-/** etcd never takes a member back that was removed, and Talos joins only without data. */
+/** etcd never readmits a removed member, and Talos joins etcd only if the node has no etcd data. */
 function removedFinding({ node, seen }: Plane): Finding {
   return about(node, {
     ...byRule('etcd-member-removed'),
@@ -72,7 +69,7 @@ function removedFinding({ node, seen }: Plane): Finding {
   });
 }
 
-/** Names of the volumes that hold a control plane's etcd data: from Talos 1.14 on it may have one of its own. */
+/** The volumes that hold a control plane's etcd data. Since Talos 1.14, etcd may have its own volume. */
 export function etcdVolumes({ facts }: NodeObservation): readonly string[] {
   const own = (valueOf(facts.volumes) ?? []).some(({ id, partition }) => id === 'ETCD' && partition !== undefined);
   return own ? ['EPHEMERAL', 'ETCD'] : ['EPHEMERAL'];
@@ -125,7 +122,7 @@ function separateFinding(clusters: readonly SeparateEtcd[], observation: Observa
   };
 }
 
-/** The only one behind the endpoint, if no other one has more Nodes. Undefined where these signs do not agree. */
+/** Returns the only cluster behind the endpoint, provided that no other cluster has more Nodes. */
 function clusterInUse(clusters: readonly SeparateEtcd[]): SeparateEtcd | undefined {
   const [served, second] = clusters.filter(({ isBehindEndpoint }) => isBehindEndpoint);
   if (served === undefined || second !== undefined) return undefined;

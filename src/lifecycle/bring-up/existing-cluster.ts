@@ -1,4 +1,4 @@
-/** A plan must not speak of a cluster that answers late as if it were new. */
+/** Keeps a plan from describing an existing cluster as new just because it does not answer yet. */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { wasPlanned, type Draft } from '../core/step/draft.ts';

@@ -1,6 +1,6 @@
 /**
- * Machines that were kept while the cluster around them is made anew: they run their config, and their kubelets hold on to what is gone.
- * They go after the new bootstrap, wiped ones before it.
+ * Handles machines that kept their config while the cluster was recreated, so that their kubelets still belong to the old cluster. They reboot
+ * after the new bootstrap, whereas wiped machines are handled before it.
  */
 import { plural } from '../../base/plural.ts';
 import {
@@ -19,8 +19,8 @@ import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { reboot } from './steps/reboot.ts';
 
 /**
- * Whether only another start of its kubelet brings the node into the cluster. Control planes are not asked: one without etcd data has
- * rebooted since it lost that, and one with data forbids the bootstrap.
+ * True if a worker needs a kubelet restart to join. This never applies to a control plane: without etcd data it has rebooted already, and with
+ * data it blocks the bootstrap.
  */
 export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation): boolean {
   if (node.role !== 'worker' || !isConfigured(observed)) return false;
@@ -29,7 +29,7 @@ export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation):
   return (isBornAnew && hasJoined) || earlierCluster(observed) !== undefined;
 }
 
-/** It may be meant as a rebuild. But a replaced control plane that was the only one looks the same. */
+/** Warns that the plan creates an empty cluster. That may be a deliberate rebuild, but replacing the only control plane looks the same. */
 export function newClusterFindings({ steps, input }: Draft): readonly Finding[] {
   const kept = steps.flatMap(({ kind, node }) => (kind === 'reboot' ? (node ?? []) : []));
   if (kept.length === 0 || !steps.some(({ kind }) => kind === 'bootstrap-etcd')) return [];
@@ -48,7 +48,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   if (hiding.length > 0)
     return warning(
       `${hiddenEtcdText(hiding)}. ${unless}`,
-      'Ichor bootstraps nothing beside such data. If it is too little for a majority, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+      'Ichor does not bootstrap while etcd data exists. If too few members remain for a quorum, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     );
   return warning(
     `no control plane has etcd data: ${result}`,
@@ -56,7 +56,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   );
 }
 
-/** After the control planes' own Nodes: by then every kubelet that registers by itself has done so. */
+/** The reboot waits for the control planes' Nodes, by which time every kubelet that can register unaided has done so. */
 export function planReboot(draft: Draft, node: NodeSpec): void {
   const { cluster, observation } = draft.input;
   const observed = nodeIn(observation, node.name);

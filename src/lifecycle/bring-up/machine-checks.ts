@@ -80,7 +80,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
         severity: 'error',
         rule: 'no-identity',
         message: `${node.name} cannot be found: its address comes from DHCP, and nothing in the file identifies it`,
-        hint: `Give it \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists what is there); one that runs is reached by \`--at ${node.name}=ADDRESS\`.`,
+        hint: `Give it \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists what is there); a running node can be reached with \`--at ${node.name}=ADDRESS\`.`,
       }),
     ];
   const isSilent = first !== undefined && hint === undefined;
@@ -93,7 +93,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
   ];
 }
 
-/** Waiting would be useless. A virtual machine gets its MAC as soon as its hypervisor has made it. */
+/** True if nothing identifies the machine, so waiting is useless. A VM id counts, since the VM gets a MAC when it is created. */
 function isNameless({ identity }: NodeSpec): boolean {
   const { macs, uuid, serial, vmid } = identity;
   return macs.length === 0 && [uuid, serial, vmid].every((word) => word === undefined);
@@ -104,7 +104,7 @@ function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonl
   return [about(node, { severity: 'error', ...strangerWords(node.name, reached) })];
 }
 
-/** An error, so that the node is not sent a config in the form of another version either. */
+/** A container with the wrong Talos version is an error, so that it is not sent a config in another version's format. */
 function containerFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const runs = valueOf(observed.facts.talos);
   if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
@@ -117,7 +117,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
   ];
 }
 
-/** Reasons on its disks not to send a machine its config. */
+/** Checks a machine's disks before its config is sent. */
 export function diskFindings(cluster: Cluster, installing: InstallingNode): readonly Finding[] {
   return [
     ...installDiskFindings(installing),
@@ -167,7 +167,7 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
   const isChanging = config.differences.some(
     ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
   );
-  // It renders the node once more, which most running nodes can do without.
+  // Skip the check if possible, because it renders the node's config again.
   if (!isChanging && node.links.length === 0) return [];
   return checkLinks(cluster, node, links)
     .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
@@ -213,7 +213,7 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
   ];
 }
 
-/** After the rewrite for Talos 1.14. Another image is the matter of a Kubernetes upgrade. */
+/** Reports an outdated kube-proxy manifest after the config rewrite for Talos 1.14. Image changes are left to the Kubernetes upgrade. */
 function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Finding[] {
   const proxy = (manifests && valueOf(manifests))?.find(({ object }) => object === 'DaemonSet kube-system/kube-proxy');
   if (proxy?.state !== 'behind' || proxy.image !== proxy.wantedImage || areManifestsDue === true) return [];
@@ -226,7 +226,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
   ];
 }
 
-/** Talos does not look before it announces the address: two machines would have it, and each call would reach another one. */
+/** Talos announces the VIP without checking that it is free, so requests could reach either of two machines. */
 function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Finding[] {
   if (vipTaken === undefined) return [];
   const where = cluster.originOf(['network', 'vip'])?.where;
@@ -251,7 +251,7 @@ function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly
   }));
 }
 
-/** Every step that brings an image to the node may come to nothing. */
+/** Under disk pressure, the kubelet may evict any image that a step pulls. */
 function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   if (valueOf(observed.facts.kubernetesNode)?.hasDiskPressure !== true) return [];
   return [
@@ -263,7 +263,7 @@ function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly F
   ];
 }
 
-/** Edits that do not last, and those that keep the config from having its way. */
+/** Reports manual Node edits that will not last or that override the config. */
 function driftFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   return (valueOf(observed.facts.nodeDrift) ?? []).map((drift): Finding => ({
     severity: drift.kind === 'by-hand' ? 'notice' : 'warning',

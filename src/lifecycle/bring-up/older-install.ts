@@ -1,6 +1,6 @@
 /**
- * A reset leaves Talos on the disk. If the file has moved on to the next minor, the machine gets its config in the form that the installed
- * Talos takes, and is upgraded once it has joined.
+ * A reset leaves the old Talos on the disk. If the file names the next minor, the machine gets its config in the installed version's format
+ * and is upgraded after it joins.
  */
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { earlierReleases, runsKubernetes } from '../../catalog/versions.ts';
@@ -9,7 +9,7 @@ import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { objectionsTo } from '../../talos/validate/validate.ts';
 
-/** The first form of the config that this earlier Talos accepts. */
+/** Returns the config in the first format that the given older Talos accepts. */
 export function configFor(talos: string, wanted: WantedConfig | undefined): string | undefined {
   return wanted?.older?.().find((form) => objectionsTo(form, { talos, mode: 'metal' }).length === 0);
 }
@@ -27,11 +27,11 @@ export function whyNotStartedWith(
   if (!isAtLeastMinor(installed, minorOf(earlierReleases(node.talos)[0] ?? node.talos)))
     return 'an upgrade goes one minor at a time';
   if (!runsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
-  if (configFor(installed, wanted) === undefined) return 'the file has settings that it lacks';
+  if (configFor(installed, wanted) === undefined) return 'the file has settings that this version does not support';
   if (node.role === 'worker') return undefined;
   const planes = controlPlanes(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
   const running = planes.filter(({ reached }) => reached.kind === 'secure');
-  // etcd has the version of its oldest member, and the first control plane starts a new one.
+  // An etcd cluster runs at the version of its oldest member. A new cluster gets the version of the first control plane.
   const isJoinable = (running.length > 0 ? running : planes.slice(0, 1)).some(
     ({ facts }) =>
       valueOf(facts.systemDisk) != null && isAtLeastMinor(installed, minorOf(valueOf(facts.talos) ?? node.talos)),

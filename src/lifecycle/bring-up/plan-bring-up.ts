@@ -1,4 +1,4 @@
-/** The steps from nodes that run their config to a cluster: etcd, the Kubernetes API, and Nodes that are Ready. */
+/** Plans the steps that turn configured nodes into a cluster: etcd, the Kubernetes API, and Ready Nodes. */
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { asks, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
@@ -18,7 +18,7 @@ export function planBringUp(draft: Draft): void {
   planKubernetes(draft);
 }
 
-/** There is an etcd, or the one node that may start one is available. Otherwise the plan could only wait without end. */
+/** True if etcd exists or the first control plane can bootstrap it. Otherwise the plan would wait forever. */
 function canComeUp(draft: Draft): boolean {
   const [first] = controlPlanes(draft.input.cluster);
   return draft.inventory.etcd.exists !== undefined || (first !== undefined && !draft.barred.has(first.name));
@@ -59,7 +59,7 @@ function planEtcd(draft: Draft): void {
   }
 }
 
-/** A reboot alone would bring the same learner back. */
+/** Removes a stuck learner from etcd, since it would still be a learner after a reboot. */
 function planLeaving(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
   leaveEtcd.add(draft, {
     node: node.name,
@@ -104,7 +104,7 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
   });
 }
 
-/** A machine in maintenance that gets its config shows its etcd then. */
+/** No consent is needed for a machine in maintenance mode: its etcd state can be read once it is configured. */
 function isGoneForGood(draft: Draft, node: string): boolean {
   const seen = nodeIn(draft.input.observation, node);
   if (seen?.facts.etcd.kind === 'read' || (seen?.reached.kind === 'maintenance' && !draft.barred.has(node)))

@@ -66,7 +66,7 @@ test.each([
 });
 
 test.each<[string, readonly AwayPhase[], RegExp, number?]>([
-  ['installs, when an earlier run has sent its config', [{ isUp: UP, since: 0 }], /still installs, or has halted/],
+  ['installs, when an earlier run has sent its config', [{ isUp: UP, since: 0 }], /is still installing, or has halted/],
   [
     'restarts after that',
     [

@@ -1,22 +1,22 @@
 /**
- * What a machine that has its config and does not answer is at, by what can be seen of it. Up to Talos 1.12 nothing more can be seen from
- * the config until the first boot from disk: installing can take 20 minutes, and the firmware of a server 10.
+ * Infers what a configured but unreachable machine is doing. Up to Talos 1.12 its API is closed until the first boot from disk; the install
+ * can take 20 minutes, and server firmware another 10.
  */
 import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
 import type { AwayPhase, NodeObservation } from '../../observe/facts/observation.ts';
 import type { Judgement } from '../core/step/step-kind.ts';
 
-/** An install, a reboot through slow firmware, and a start of Talos. */
+/** Allows for an install, a reboot with slow firmware, and Talos' startup. */
 export const INSTALL_DEADLINE_MS = 40 * 60_000;
 
-/** A shorter silence is a change of the address or of the link. */
+/** The shortest outage that counts as a reboot, as opposed to an address or link change. */
 const REBOOT_MS = 15_000;
 /** Talos opens its API within seconds of its start, on a worker once a control plane has signed its certificate. */
 const START_MS = 3 * 60_000;
 
 type Wait = Judgement & { readonly kind: 'pending' };
 
-/** `installs` false: the machine has its system already, or is a container. */
+/** `installs` is false if the machine is installed already or is a container. */
 export function awaitReturn(node: string, observed: NodeObservation | undefined, now: number, installs = true): Wait {
   const reached = observed?.reached;
   const away = reached?.kind === 'unreachable' ? (reached.away ?? []) : [];
@@ -50,7 +50,7 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
       return waitFor(
         `${node} to open its API (it has started again, and the API stays closed: its boot order may begin with the USB drive)`,
         hint ??
-          'Booted from a USB drive or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also waits so for the first control plane.',
+          'Booted from a USB drive or ISO after the install, Talos halts (`talos.halt_if_installed`), and its console says so: take the medium out and reboot it. A worker also keeps its API closed until the first control plane runs.',
       );
     default:
       return waitFor(
@@ -60,10 +60,10 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
   }
 }
 
-/** How long a machine is waited for that gives no sign of itself. */
+/** How long to wait for a machine that does not respond at all. */
 const SILENCE_MS = 15 * 60_000;
 
-/** Of a machine that this run has not met: an earlier run may have sent it its config. */
+/** Describes the wait for a machine that this run has not reached yet. An earlier run may have configured it. */
 export function awaitFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
   const reached = observed?.reached;
   const { away = [], why = 'not observed yet', hint } = reached?.kind === 'unreachable' ? reached : {};
@@ -75,7 +75,7 @@ export function awaitFirstAnswer(node: string, observed: NodeObservation | undef
     };
   if (hint === undefined && last?.isUp === true)
     return waitFor(
-      `${node} to open its API (it is up, and its API is closed: it starts, still installs, or has halted)`,
+      `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
       'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
     );
   if (hint === undefined && whereabouts(away, now) === 'rebooting') return awaitReturn(node, observed, now);

@@ -1,6 +1,6 @@
 /**
- * Where the file says nothing, a node behaves like the others: one that joins an upgraded cluster does not get what Talos gives to new clusters. The
- * running nodes decide, so nothing needs to be recorded.
+ * Keeps unspecified settings consistent across nodes: a node that joins an upgraded cluster does not get Talos' defaults for new clusters. The
+ * defaults are inferred from the running nodes, so nothing is recorded.
  */
 import { plural } from '../../base/plural.ts';
 import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
@@ -18,13 +18,13 @@ export function defaultsLeftOut({ observation, rendered }: PlanInput, node: stri
     : unaskedDefaults(wanted).filter((name) => lacked.includes(name));
 }
 
-/** The defaults that a running node lacks like the others, as an argument of a step that sends whole documents. */
+/** The `without` argument for a step that sends whole documents: the defaults that both this node and the others lack. */
 export function defaultsKeptOff(input: PlanInput, seen: NodeObservation): { readonly without?: readonly string[] } {
   const without = defaultsLeftOut(input, seen.node).filter((name) => lacksOf(seen)?.includes(name) === true);
   return without.length === 0 ? {} : { without };
 }
 
-/** That a node lacks a default which the others lack too is no difference. */
+/** Drops the differences for defaults that the other nodes lack too. */
 export function withClusterDefaults(observation: Observation): Observation {
   const lackedBeside = lackedByOthers(observation);
   const nodes = observation.nodes.map((seen): NodeObservation => {
@@ -59,7 +59,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
   ];
 }
 
-/** For a node: the defaults that at least half of the other running nodes lack. */
+/** Returns a function that lists the defaults which at least half of a node's running peers lack. */
 function lackedByOthers({ nodes }: Observation): (node: string) => readonly string[] {
   const lacks = new Map(
     nodes.flatMap((seen) => (lacksOf(seen) === undefined ? [] : [[seen.node, lacksOf(seen) ?? []] as const])),

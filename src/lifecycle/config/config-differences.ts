@@ -8,15 +8,15 @@ import { takesChanges } from '../core/step/repairs.ts';
 /** `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText({ document, path, change, from, to }: ConfigDifference): string {
   const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
-  // The position of an entry says nothing of it.
+  // Show the value of a removed list entry, since its index alone is meaningless.
   if (change === 'removed')
     return path.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
-  // A document's name alone would read as a part of the "without" before it.
+  // Add "with", or the document's name would seem to continue a preceding "without".
   if (path === '') return `with ${name}`;
   return to === undefined ? name : `${name} = ${to}`;
 }
 
-/** Differences that steps of other kinds apply, or that have no effect on a running part, are not sent by this one. */
+/** False for a difference that another step kind applies, or that has no effect on a running node. */
 export function isForSending(difference: ConfigDifference, config: ConfigObservation): boolean {
   const { isInert, wasFound, isUndecided, awaitsUpgrade, place } = difference;
   if ((isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) || place === undefined || isOfImage(config, difference))
@@ -32,8 +32,8 @@ export function isHostname({ document, path }: ConfigDifference): boolean {
 }
 
 /**
- * A Node that is registered takes no taint from its kubelet's config. With its kubelet's rights, a worker may not change its own taints either:
- * Kubernetes refuses the whole write, so that Talos could no longer bring its labels or cordon it.
+ * True for a taint change that a config cannot apply. A registered Node ignores taints in its kubelet's config. A worker's kubelet may not
+ * change its own taints either: Kubernetes rejects the whole write, so Talos could no longer label or cordon the Node.
  */
 export function isTaintOfRegistered(role: NodeSpec['role'] | undefined, { document, path }: ConfigDifference): boolean {
   if (document === 'v1alpha1' && /^machine\.kubelet\.extraConfig\.registerWithTaints\b/.test(path)) return true;

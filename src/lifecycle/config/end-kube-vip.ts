@@ -1,4 +1,4 @@
-/** Has kube-vip give the address up: its pod hands the Lease back when it is told to stop, and its DaemonSet makes another pod. */
+/** Makes kube-vip release the VIP by deleting its pod. The pod releases the Lease as it stops, and the DaemonSet creates a new pod. */
 import { IchorError } from '../../base/errors.ts';
 import { map, objects, text } from '../../kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';

@@ -1,6 +1,6 @@
 /**
- * Whether kube-vip may have the VIP: not while a control plane announces it by Talos, or could take it for its own address. Both stand in its config,
- * which an adopted cluster or one that takes a confirmation keeps for now.
+ * Holds kube-vip back while a control plane's running config has Talos announce the VIP, or could select the VIP as the node's own address.
+ * Such a config remains in an adopted cluster, or while its change awaits consent.
  */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -11,7 +11,7 @@ import { isPlannedChange } from '../core/step/step-kind.ts';
 
 const OF_VIP = /^Layer2VIPConfig\b|\bvip\b|\b(?:validSubnets|advertisedSubnets)\b/;
 
-/** Undefined when nothing speaks against it once the planned steps are done. */
+/** Returns undefined if kube-vip can take the VIP once the planned steps are done. */
 export function heldVip(draft: Draft): Finding | undefined {
   const { cluster, observation } = draft.input;
   const names = controlPlanes(cluster).flatMap(({ name }) => {
@@ -29,7 +29,7 @@ export function heldVip(draft: Draft): Finding | undefined {
   const where = cluster.originOf(['features', 'kube-vip'])?.where;
   return {
     ...byRule('vip-held'),
-    message: `kube-vip does not get the VIP yet: by their running config ${names.join(', ')} may still announce the VIP by Talos, or take it for their own address`,
+    message: `kube-vip does not get the VIP yet: the running config of ${names.join(', ')} may still make Talos announce the VIP or use it as a node address`,
     hint: 'The plan says below why that config is left alone, and what lets it change. Then run `ichor apply` again.',
     ...(where === undefined ? {} : { where }),
   };

@@ -74,7 +74,7 @@ test('the right schematic with an extension missing or too many is told, and tak
   expect(nodeImageDrift(seen, WANTED)).toEqual({ kind: 'same' });
   expect(contentGaps(seen, WANTED)).toEqual([
     'it does not report the extensions tailscale of its schematic',
-    'it reports the extensions gvisor, which are not of its schematic',
+    'it reports the extensions gvisor, which are not in its schematic',
   ]);
   expect(contentGaps(observed({}), WANTED)).toEqual([]);
 });

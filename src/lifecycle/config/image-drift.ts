@@ -1,7 +1,4 @@
-/**
- * What a node runs against the image that it is to run, out of the facts of one observation. It takes an upgrade to change it: applying
- * a config does not.
- */
+/** Compares a node's running image with the desired one. Only an upgrade changes the image; applying a config does not. */
 import { diffExtensions, imageDrift, isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -10,7 +7,7 @@ import { shownArgument } from '../../observe/machine-config/redact.ts';
 export type NodeImageDrift =
   | { readonly kind: 'same' }
   | { readonly kind: 'differs'; readonly drift: ImageDrift }
-  /** The node runs nothing of ours yet, or did not say what it runs. */
+  /** The node is not installed for this cluster yet, or did not report its image. */
   | { readonly kind: 'unknown'; readonly why: string };
 
 export function nodeImageDrift(observed: NodeObservation, wanted: WantedImage): NodeImageDrift {
@@ -37,7 +34,7 @@ export function nodeImageDrift(observed: NodeObservation, wanted: WantedImage): 
   return drift.reasons.length === 0 ? { kind: 'same' } : { kind: 'differs', drift };
 }
 
-/** In the form of a config's differences, for those that are left alone. */
+/** Expresses image drift as config differences, for reporting drift that the plan leaves alone. */
 export function driftDifferences(drift: ImageDrift): readonly ConfigDifference[] {
   return drift.reasons.flatMap((reason): readonly ConfigDifference[] => {
     switch (reason.kind) {
@@ -59,8 +56,8 @@ export function driftDifferences(drift: ImageDrift): readonly ConfigDifference[]
 }
 
 /**
- * The right schematic runs, and still not all of it is there. That is told and no step is made of it: the same image once more
- * would bring the same.
+ * Lists extension and kernel argument mismatches on a node that runs the right schematic. They are only reported, since installing the same
+ * image again would not help.
  */
 export function contentGaps(observed: NodeObservation, wanted: WantedImage): readonly string[] {
   if (!isFactoryImage(wanted) || nodeImageDrift(observed, wanted).kind !== 'same') return [];
@@ -77,14 +74,16 @@ function extensionGaps({ facts }: NodeObservation, wanted: WantedImage): readonl
   if (facts.extensions.kind === 'unread') return [];
   if (wanted.extensions === undefined) {
     const lacking = lackedExtensions({ facts }, wanted).join(', ');
-    return lacking === '' ? [] : [`the schematic that the file pins does not have ${lacking}, so it does not get that`];
+    return lacking === ''
+      ? []
+      : [`the schematic that the file pins does not have ${lacking}, so the node does not get that`];
   }
   const { added, removed } = diffExtensions(facts.extensions.value, wanted.extensions);
   return [
     ...(added.length === 0 ? [] : [`it does not report the extensions ${added.join(', ')} of its schematic`]),
     ...(removed.length === 0
       ? []
-      : [`it reports the extensions ${removed.join(', ')}, which are not of its schematic`]),
+      : [`it reports the extensions ${removed.join(', ')}, which are not in its schematic`]),
   ];
 }
 
@@ -93,7 +92,7 @@ function argumentGaps({ facts }: NodeObservation, wanted: WantedImage): readonly
   const asked = wanted.kernelArgs ?? wanted.listed?.kernelArgs;
   if (running === undefined || asked === undefined) return [];
   const present = new Set(running.commandLine);
-  // A leading `-` takes one of Talos' own arguments away.
+  // A leading `-` removes one of Talos' default arguments.
   const missing = asked.map(shownArgument).filter((text) => !text.startsWith('-') && !present.has(text));
   return missing.length === 0 ? [] : [`it was started without the kernel arguments ${missing.join(' ')}`];
 }

@@ -16,14 +16,14 @@ import { endKubeVip } from './end-kube-vip.ts';
 import { readRunningConfig, tryConfig } from '../core/step/send-config.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
-/** The node takes its own config back after this time, should nobody send another one. */
+/** The node reverts to its own config after this time unless it receives another. */
 const RELEASE_MS = 60_000;
 const MOVE_MS = 20_000;
 const PAUSE_MS = 200;
 
 /**
- * Does nothing on a node that does not have the VIP, or where no other could take it. With Talos' own VIP the node only tries a config without it: the
- * caller's next config ends that try, and the node then queues behind the others in etcd's election.
+ * Does nothing if the node lacks the VIP or no other node could take it. For a Talos VIP, applies a config without the VIP in try mode. The
+ * caller's next config ends the try, and the node rejoins the etcd election in last place.
  */
 export async function moveVipAway(node: OpenNode, context: StepContext): Promise<void> {
   const { cluster, clock, signal, report } = context;
@@ -48,7 +48,7 @@ function hasReadyServer({ observation }: StepContext, name: string): boolean {
   return seen === undefined || isVoter(seen);
 }
 
-/** False where the node has the address in a way that Ichor cannot make it give up. */
+/** Returns false if Ichor cannot make the node release the address. */
 async function releaseVip(node: OpenNode, context: StepContext, vip: string): Promise<boolean> {
   if (hasKubeVip(context.cluster)) {
     const api = context.kubernetes?.();
@@ -65,7 +65,7 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
   return released !== undefined;
 }
 
-/** Ends a release that no config has followed, because an answer was lost. */
+/** Ends a VIP release that is still in try mode because a response was lost. */
 export async function endRelease({ session, options }: OpenNode, { cluster }: StepContext): Promise<void> {
   const { vip } = cluster.network;
   const held = vip === undefined ? undefined : await readHeldConfigs(session, options);

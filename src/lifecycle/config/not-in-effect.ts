@@ -1,4 +1,4 @@
-/** States the settings that a node has accepted and does not run. No step can help: the node has the right config already. */
+/** Reports settings that a node has accepted but that are not in effect. No step can help, since its config is already right. */
 import { optional } from '../../base/record.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
@@ -33,7 +33,7 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
   });
 }
 
-/** Said in the plan, before the reboot for Kata: the right installer would take a second one. */
+/** Warns at planning time, before the reboot for Kata, because switching installers later would need a second reboot. */
 export function firecrackerFindings({ input: { cluster, rendered, images, observation } }: Draft): readonly Finding[] {
   const names = cluster.features.find(({ name }) => name === 'kata-firecracker')?.nodes ?? [];
   return cluster.nodes
@@ -75,7 +75,7 @@ export function notInEffectText({ path, from, to }: ConfigDifference): string {
   return describeIneffective({ setting: path, ...optional('wanted', to), ...optional('running', from) });
 }
 
-/** A service that is down or restarts is a matter of health, and is left out. */
+/** Lists the settings that the node rejected. Stopped or restarting services are left to the health checks. */
 function refusedSettings({ facts }: NodeObservation): readonly IneffectiveSetting[] {
   return (valueOf(facts.notInEffect) ?? [])
     .filter(({ isRefused }) => isRefused)
@@ -86,7 +86,7 @@ function refusedSettings({ facts }: NodeObservation): readonly IneffectiveSettin
     }));
 }
 
-/** The finding `node-edited` has the details. */
+/** Lists labels, annotations and taints that Talos could not write. The `node-edited` finding has the details. */
 function nodeKeys({ facts }: NodeObservation): readonly IneffectiveSetting[] {
   return (valueOf(facts.nodeDrift) ?? [])
     .filter(({ kind }) => kind === 'unwritten')
@@ -115,7 +115,7 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
   return texts.map((text) => about(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }
 
-/** No config gives the node such an address. */
+/** Reports a reserved address that the node does not have. Ichor's config does not assign such addresses. */
 function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Finding[] {
   const { address } = node;
   const held = addressesOf(seen);

@@ -1,6 +1,6 @@
 /**
- * Steps that send a node its whole config go one after another: volumes early, since the config that an upgrade stores must last until the boot.
- * A change of a service that fails goes before all of them, since they wait for the node to be Ready.
+ * Serialises the steps that send a node its whole config. Repairs go first, since the other steps wait for the node to be Ready. Volume steps
+ * go early, since the config that an upgrade stages must survive until the boot.
  */
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Draft } from '../core/step/draft.ts';
@@ -19,7 +19,7 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
   const senders = sendersByNode(draft.steps);
   return draft.steps.map((step) => {
     const own = senders.get(step.node) ?? [];
-    // Steps for volumes are in order among themselves.
+    // Volume steps are already ordered relative to each other.
     const before =
       step.kind === 'node-ready'
         ? own.filter(
@@ -34,7 +34,7 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
   });
 }
 
-/** In the order in which they go. */
+/** Each node's config-sending steps, in execution order. */
 function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, readonly Step[]> {
   const senders = new Map<string | undefined, readonly Step[]>();
   for (const turn of TURNS)

@@ -1,4 +1,4 @@
-/** Changes of settings that are newer than Ichor's tables, whose effect is unknown, take a consent. */
+/** Requires consent for settings that are newer than Ichor's tables, since their effect is unknown. */
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Consent } from '../core/consent/consent.ts';
@@ -13,7 +13,7 @@ export function unknownChangeConsent({ document, path }: ConfigDifference): Cons
   return { action: 'send', subject, loss, need: 'optional' };
 }
 
-/** A change that waits for an upgrade is asked for now, so that the same run can send it afterwards. */
+/** Also asks for consent to changes that await an upgrade, so that the same run can send them afterwards. */
 export function consentedUnknownChanges(
   draft: Draft,
   observed: NodeObservation,

@@ -1,6 +1,6 @@
 /**
- * Installs an add-on that the cluster file asks for, or waits for one that is installed. Done is not that the API server took the objects, but that they do their
- * work: the network's agent is ready on every node, and no Node waits for it.
+ * Installs an add-on from the cluster file, or waits for an installed one. The step is done only when the add-on works: for a CNI, its agent
+ * is ready on every node and no Node waits for a network.
  */
 import { heldRecipe } from '../../../addons/recipes.ts';
 import { IchorError } from '../../../base/errors.ts';
@@ -30,22 +30,22 @@ import type { KubernetesSession } from '../../../kubernetes/port.ts';
 
 export type InstallStep = ClusterStep<
   WantedAddon & {
-    /** What the user does once it runs. */
+    /** The user's next step once the add-on runs. */
     next: string;
     needsNoNetwork?: true;
-    /** When it was planned, nothing was left to apply: the step waits. */
+    /** Nothing was left to apply at planning time, so the step only waits. */
     isApplied?: true;
-    /** The cluster could not be asked, and may have it. */
+    /** The cluster's add-ons could not be read, so this one may be installed already. */
     isUnseen?: true;
-    /** The cluster has it in another form. */
+    /** The add-on is installed but differs from the file. */
     isUpdate?: true;
-    /** The settings that an update changes, where they are known. */
+    /** The settings that an update changes, if known. */
     changes?: readonly string[];
-    /** The versions, where an update changes them. */
+    /** The old and new versions, if an update changes the version. */
     from?: string;
     to?: string;
     disruptsPods?: true;
-    /** The hint of an update that fails. */
+    /** Rollback advice, shown if the update fails. */
     wayBack?: string;
   }
 >;
@@ -97,11 +97,11 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const state = addonState(step.args.addon, observation);
   const { installed, foreign } = state;
   const waits = kubernetes.value.nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
-  // An update needs the checks of a plan that has seen the add-on.
+  // Replan, because the update checks run only if the planner has observed the add-on.
   if (step.args.isUnseen === true && installed?.digest !== undefined && needsUpdate(step.args, state))
     return { kind: 'replan', why: `the cluster has ${installed.title} already` };
   if (!isApplied(step.args, state)) return due(dueText(step.args, state));
-  // Pods that fail on their old config become ready only by the restart.
+  // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
   const unready =
     installed?.unready[0] ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
@@ -123,7 +123,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   return done(`${installed?.title ?? title} is ready on ${length === 1 ? 'the node' : `all ${length} nodes`}${owner}`);
 }
 
-/** Their agents are known by name, also where an operator makes them. */
+/** CNIs whose agents Ichor recognises by name, even if an operator creates them. */
 const IS_KNOWN: ReadonlySet<string> = new Set(['cilium', 'calico']);
 
 function dueText(args: WantedAddon, state: AddonState): string {
@@ -156,7 +156,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
   if (missing !== undefined)
     throw new IchorError('refused', `${recipe.title} would find no link to work on: in its values ${missing}`, {
-      hint: 'Name one that every node has, or a pattern. Nothing of it was applied.',
+      hint: 'Name a link that every node has, or a pattern. The add-on was not applied.',
     });
   const obstacle = await featureGate(recipe.name, context);
   if (obstacle !== undefined) return { kind: 'retry', why: obstacle };

@@ -1,4 +1,4 @@
-/** Takes away what Ichor has installed and the file does not name any more, after a confirmation by name. */
+/** Removes an add-on that Ichor installed and the file no longer lists. The user must confirm it by name. */
 import { findFeature } from '../../../catalog/features/features.ts';
 import { manifestOf } from '../../../addons/feature-recipe.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
@@ -52,7 +52,9 @@ async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcom
   );
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kept.length > 0)
-    report(`stays, for data is in it or would go with it: ${outcome.kept.map(objectText).join(', ')}`);
+    report(
+      `these objects are kept, because deleting them would delete data: ${outcome.kept.map(objectText).join(', ')}`,
+    );
   return { kind: 'accepted' };
 }
 
@@ -62,7 +64,7 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
   const wanted = new Set<string>(recipesOf(cluster).map(({ name }) => name));
   return (platform?.addons ?? []).flatMap((addon) => {
     const { name, title, size, handedOver } = addon;
-    // Objects that have another owner by now do not concern the file.
+    // Ignore an add-on whose objects all have another owner now.
     if (wanted.has(name) || size === handedOver.length) return [];
     if (name === 'cni') return [keptNetwork(addon)];
     const loss = `${title}, which the file does not name any more, is removed from the cluster`;
@@ -82,8 +84,8 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
 }
 
 /**
- * Features that the file does not name at all any more while their part in the cluster runs on, and nobody has said what is to become of it. Their
- * nodes keep what it needs.
+ * Features that were deleted from the file but are still installed, without consent to remove them. Their nodes keep the features'
+ * prerequisites.
  */
 export function undecidedFeatures({ cluster, observation, confirmed }: PlanInput): readonly string[] {
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
@@ -112,7 +114,7 @@ function leftover({ name, title, size, handedOver }: AddonObservation, holdsNode
   return {
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',
-    message: `the cluster has ${title}, which Ichor installed and the file does not name any more (${size - handedOver.length} objects${others})${holdsNodes ? '; until that is decided, no node is upgraded and no config changed: it may need what they would lose' : ''}`,
+    message: `the cluster has ${title}, which Ichor installed and the file does not name any more (${size - handedOver.length} objects${others})${holdsNodes ? '; until that is decided, no node is upgraded and no config changed: the add-on may depend on the current images and configs' : ''}`,
     hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, name it in the file again${holdsNodes ? ', without `install` if others are to look after it' : ''}.${order}`,
   };
 }

@@ -9,7 +9,7 @@ import type { ClusterStep, Texts } from '../../core/step/step.ts';
 type RestartStep = ClusterStep<{
   addon: string;
   title: string;
-  /** Absent after an update, which decides what has to restart. */
+  /** Absent if the restart follows an update, since the workloads are known only afterwards. */
   workloads?: Texts;
   disruptsPods?: true;
   wayBack?: string;

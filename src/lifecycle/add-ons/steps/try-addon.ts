@@ -1,4 +1,4 @@
-/** Tries an add-on by use, with pods that are removed again: that its own pods are ready does not prove that it does its work. */
+/** Tests an add-on with temporary pods, because its own pods being ready does not prove that it works. */
 import type { Recipe } from '../../../addons/recipe.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { gatesOf } from '../../../spec/node-features.ts';
@@ -47,7 +47,7 @@ function readyText(step: TryStep): string {
   return `${step.args.nodes.join(' or ') || 'a node'} to be Ready, to try ${step.args.title} there`;
 }
 
-/** A node that is away is tried when it is back. */
+/** The Ready nodes to test on. Other nodes are tested once they are Ready again. */
 function nodesOf(step: Pick<TryStep, 'args'>, { kubernetes }: Observation): readonly string[] {
   const named = step.args.nodes;
   const ready = valueOf(kubernetes)?.nodes.filter((node) => node.ready) ?? [];
@@ -82,15 +82,15 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
 const HINTS: Readonly<Record<string, string>> = {
   'etcd-backup':
     'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
-  cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. An MTU that is too large lets small packets through only.',
+  cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. If the MTU is too large, only small packets get through.',
 };
 
-/** After which nodes are Ready. */
+/** The steps that make nodes Ready. */
 function networkSteps({ steps }: Draft): readonly string[] {
   return steps.flatMap(({ id, kind }) => (kind === 'node-ready' || id === 'install-addon/cni' ? [id] : []));
 }
 
-/** The node still lacks the part of its config that the feature holds back. A later round tries it, when the node has that. */
+/** True if the node still lacks config that the feature holds back. A later round tests that node. */
 function isHeldBack({ input: { cluster, observation } }: Draft, feature: string, node: string): boolean {
   const spec = cluster.nodes.find(({ name }) => name === node);
   if (spec === undefined || !gatesOf(cluster, spec).some((gate) => gate.feature === feature)) return false;
@@ -98,7 +98,7 @@ function isHeldBack({ input: { cluster, observation } }: Draft, feature: string,
   return config === undefined || valueOf(config)?.hasHeldParts !== true;
 }
 
-/** Not for what others have installed: it is theirs to try. */
+/** Plans the test of an add-on, unless someone else installed it. */
 export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
   const { observation } = draft.input;
   if (proof === undefined) return;
@@ -106,7 +106,7 @@ export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: 
   const isNew = installs.some(({ impact }) => impact !== 'none');
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const isInstalled = platform?.addons.some((addon) => addon.name === name) === true;
-  // As Kubernetes calls them: in an adopted cluster they may have other names there than in the file.
+  // The test uses Kubernetes node names, which may differ from the file's in an adopted cluster.
   const able = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
   if (able?.length === 0 && proof.nodes?.length !== 0) return;
   const nodes = (able ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
@@ -119,7 +119,7 @@ export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: 
     because:
       installs.length > 0
         ? `${title} is only done when ${proof.what}`
-        : `it was not tried yet on ${untried.join(', ')} whether ${proof.what}`,
+        : `no test on ${untried.join(', ')} has shown yet that ${proof.what}`,
     impact: 'none',
     waitsFor: [...installs.map(({ id }) => id), ...(needsNoNetwork === true ? networkSteps(draft) : [])],
     waitingFor: `short-lived pods to show that ${proof.what}`,

@@ -32,8 +32,8 @@ import { configFor } from '../older-install.ts';
 import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 /**
- * `without`: defaults of new clusters that this one does not have. `rebuilds`: the config gets the mark of a rebuild.
- * `mayRun`: the machine does not answer, and may well have its config. `form`: the config is written for this earlier Talos.
+ * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
+ * unreachable machine may be configured already. `form` is the older Talos version whose config format to use.
  */
 type ApplyStep = NodeStep<
   {
@@ -73,7 +73,7 @@ export const applyConfig = defineStep<ApplyStep>({
   },
 });
 
-/** A machine that lost its power before it wrote anything gets the config once more; if it comes back again, it cannot install. */
+/** The config is sent twice at most: a power cut may explain one return to maintenance mode, but a second means that the install fails. */
 const MOST_SENT = 2;
 
 function judge(step: ApplyStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
@@ -107,7 +107,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
   }
 }
 
-/** Each boot makes a new certificate for maintenance. */
+/** Maintenance mode generates a new certificate on each boot. */
 function isAnotherBoot(before: NodeObservation | undefined, node: NodeObservation): boolean {
   const [earlier, now] = [before, node].map((seen) =>
     seen?.reached.kind === 'maintenance' ? seen.reached.fingerprint : undefined,
@@ -121,7 +121,7 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   if (reached?.kind === 'maintenance') return GO;
   if (accepted > 0)
     return { ...awaitReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
-  // It may have its config by now, from an earlier run.
+  // An earlier run may have configured the machine already.
   const { why, hint } = reached?.kind === 'unreachable' ? reached : {};
   return {
     kind: 'wait',
@@ -130,7 +130,7 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   };
 }
 
-/** Checks the machine once more over the connection that then sends the config, which holds the cluster's keys. */
+/** The config holds the cluster's keys, so the machine is verified again on the same connection that sends it. */
 async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome> {
   await context.secretsMade;
   // The node's API waits for open connections before it switches to the cluster's certificates.
@@ -179,8 +179,8 @@ async function assertIdentity(
 }
 
 /**
- * The plan may be older than the first contact with the machine, so the disks that the install overwrites are checked now. Returns the
- * facts about its disks that the node has not reported yet; undefined when it has reported all.
+ * Checks the disks that the install overwrites, since the plan may predate the first contact with the machine. Returns a wait reason if disk
+ * facts are still missing.
  */
 async function assertDisks(
   context: StepContext,
@@ -229,7 +229,7 @@ async function rehearse({ name, session, options }: OpenNode, config: string): P
     throw new IchorError('failed', `${name} refuses its config: ${reason.message}`, {
       cause: reason,
       hint: reason.message.includes('not registered')
-        ? 'Nothing was changed. The Talos in which it waits is older than its config: boot it from a newer image (`ichor image urls`).'
+        ? 'Nothing was changed. The machine has booted a Talos that is too old for its config: boot it from a newer image (`ichor image urls`).'
         : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may know more.',
     });
   }

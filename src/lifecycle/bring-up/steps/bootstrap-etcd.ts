@@ -11,7 +11,7 @@ import { type NodeStep, type Step, type Texts } from '../../core/step/step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
 
-/** `confirmed`: control planes that are gone for good. */
+/** `confirmed` lists the control planes that the user has declared permanently lost. */
 export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts };
 
 type BootstrapStep = NodeStep<BootstrapArguments>;
@@ -38,8 +38,8 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
 });
 
 /**
- * Makes the call unless the node is at work on an earlier one, of any client. Each Bootstrap stops the etcd service, and with it the pull of its
- * image, and until etcd runs only the node's log shows that one has arrived.
+ * Calls Bootstrap unless the node is still handling an earlier call from any client. Each call stops the etcd service and its image pull, and
+ * until etcd runs only the node's log shows that a call arrived.
  */
 export function bootstrapOnce(
   step: BootstrapStep,
@@ -48,7 +48,8 @@ export function bootstrapOnce(
 ): Promise<ActionOutcome> {
   return changeNode(step, context, async (node) => {
     const hasFailed = failureOf(nodeIn(context.observation, node.name)) !== undefined;
-    if (!hasFailed && (await hasLoggedBootstrap(node))) return context.report(`${node.name} has been asked before`);
+    if (!hasFailed && (await hasLoggedBootstrap(node)))
+      return context.report(`${node.name} has already received a bootstrap request`);
     await call(node).catch((reason: unknown) => {
       if (!isTalosError(reason, 'already-exists')) throw reason;
     });
@@ -98,14 +99,14 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
   return (isAtWork ? pending : due)(startText(step));
 }
 
-/** The planner and the invariants ask this too: is a bootstrap allowed in the observed state? */
+/** Decides whether the observed state allows a bootstrap. The planner and the invariants also call this. */
 export function admitBootstrap(step: BootstrapStep, observation: Observation): Admission {
   const confirmed = new Set(step.args.confirmed);
   const unknown = new Map<ConsentWord, string>();
   for (const name of step.args.controlPlanes) {
     const node = nodeIn(observation, name);
     const standing = standingOf(node);
-    // There is an etcd: in no case may a second one be created. Once it answers, the step is done.
+    // Never create a second etcd cluster. The step is done once the existing one answers.
     if (standing.kind === 'has-etcd')
       return {
         kind: 'wait',

@@ -1,4 +1,4 @@
-/** Waits until a control plane is a voter of etcd. Being a learner is not enough: it carries no quorum. */
+/** Waits until a control plane is an etcd voter. A learner does not count towards quorum. */
 import {
   nodeIn,
   valueOf,
@@ -12,7 +12,7 @@ import type { NodeStep } from '../../core/step/step.ts';
 
 export const joinEtcd = defineStep<NodeStep>({
   kind: 'join-etcd',
-  // The others are asked whether one of them is a learner: etcd takes one at a time.
+  // Observe all control planes, because etcd admits only one learner at a time.
   scope: 'control-planes',
   reads: ['etcd'],
   // Talos gives joining 30 minutes and promoting a learner ten.
@@ -61,10 +61,10 @@ function judgeAbsent(step: NodeStep, etcd: Of<'none'>, observation: Observation)
 
 function majorityHint({ nodes }: Observation): string | undefined {
   if (nodes.some(isVoter) || !nodes.some(hasEtcd)) return undefined;
-  return 'No member of etcd has a majority, so nobody can join. If the missing ones are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
+  return 'etcd has no quorum, so no node can join. If the missing members are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 }
 
-/** As any voter tells it. */
+/** Finds a learner in any member's member list. */
 function learnerIn({ nodes }: Observation): EtcdMember | undefined {
   return nodes
     .flatMap(({ facts }) => {

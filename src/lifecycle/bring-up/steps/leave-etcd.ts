@@ -1,4 +1,4 @@
-/** Takes a learner that is not promoted any more out of etcd, so that the node can join anew. Its copy of the data is deleted. */
+/** Removes a stuck learner from etcd and deletes its data, so that the node can join again. */
 import { changeNode } from '../../core/step/change-node.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
@@ -23,12 +23,12 @@ export const leaveEtcd = defineStep<NodeStep>({
 function judge(step: NodeStep, observation: Observation): Judgement {
   const etcd = etcdOn(step, observation);
   if (etcd === undefined) return pending(`etcd on ${step.node} to answer`);
-  if (etcd.kind === 'none') return done(`${step.node} is no member of etcd`);
+  if (etcd.kind === 'none') return done(`${step.node} is not a member of etcd`);
   if (etcd.kind === 'member' && !etcd.self.learner) return done(`etcd on ${step.node} is a voter after all`);
   return due(`etcd on ${step.node} to leave`);
 }
 
-/** A voter must never be taken out here: only what was seen to be a learner goes. */
+/** Admits only an observed learner: this step must never remove a voter. */
 function admit(step: NodeStep, observation: Observation): Admission {
   const etcd = etcdOn(step, observation);
   return etcd?.kind === 'member' && etcd.self.learner ? GO : wait(`etcd on ${step.node} to answer`);

@@ -1,7 +1,4 @@
-/**
- * Waits until the node has joined: Talos calls itself ready and Kubernetes calls the Node Ready. With `cni: none` a
- * Node that waits for nothing but a CNI counts as joined, and that is said.
- */
+/** Waits until both Talos and Kubernetes report the node as ready. With `cni: none`, a Node that lacks only a CNI counts as joined. */
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
 import { earlierCluster, holdsOnText } from '../../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
@@ -35,7 +32,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const kubernetes = node.facts.kubernetesNode;
   if (kubernetes.kind === 'unread') return pending(`the Node ${step.node} (${kubernetes.why})`);
-  // It was not seen when this was planned: it was away, or the API was.
+  // The planner missed this kubelet of an earlier cluster because the node or the API was unreachable.
   if (kubernetes.value === null && earlierCluster(node) !== undefined)
     return step.args.role === 'worker'
       ? { kind: 'replan', why: holdsOnText(node) }

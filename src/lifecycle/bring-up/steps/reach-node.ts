@@ -18,7 +18,7 @@ export const reachNode = defineStep<NodeStep>({
   kind: 'reach-node',
   scope: 'node',
   reads: ['stage', 'config'],
-  // An earlier run may have sent it its config. A machine that gives no sign of itself is waited for less long.
+  // Allow time for an install that an earlier run started. A completely silent machine has a shorter timeout.
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: () => ({ milestone: 'answers' }),
   outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for it to answer'] }),

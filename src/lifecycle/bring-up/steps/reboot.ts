@@ -1,6 +1,6 @@
 /**
- * Reboots a machine that was kept while the cluster around it was made anew, so that its kubelet registers with the new one. The new
- * cluster must answer first: if the machine booted earlier, it would join the old one, or none.
+ * Reboots a machine that was kept while the cluster was recreated, so that its kubelet registers again. The new cluster must answer first, or
+ * the machine would join the old cluster or none.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { earlierCluster, holdsOnText } from '../../../observe/facts/node-state.ts';
@@ -17,7 +17,7 @@ export const reboot = defineStep<RebootStep>({
   scope: 'node',
   reads: ['stage', 'bootId', 'kubernetesNode', 'kubelet'],
   readsKubernetes: true,
-  // Time to stop the old pods, for a server's firmware, and to become Ready.
+  // Allows for stopping the old pods, slow server firmware, and becoming Ready.
   deadlineMs: 30 * 60_000,
   outcome: () => ({ change: 'add', goal: 'add NODES', does: ['reboot into the new cluster (no drain, volumes stay)'] }),
   describe: (step) => `reboot ${step.node} into the new cluster`,

@@ -7,7 +7,7 @@ import { whenIdle } from '../../core/step/admissions.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 
-/** `endsEtcd`: the plan gives the whole etcd up, so there is no majority to keep. */
+/** `endsEtcd` means that the plan discards the whole etcd cluster, so quorum need not be kept. */
 type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts; endsEtcd?: true }>;
 
 export const resetEtcd = defineStep<ResetEtcdStep>({
@@ -32,7 +32,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
     admit: whenIdle,
     run: onNode(
       ({ args }, context, node) => {
-        // Not graceful: without a majority nothing can be drained, and no member can leave.
+        // The reset is not graceful: without quorum, nothing can be drained and no member can leave.
         const partitions = args.volumes.map((label) => ({ label, wipe: true }));
         return sendPower(node, context, { kind: 'reset', reset: { graceful: false, reboot: true, partitions } });
       },

@@ -28,7 +28,7 @@ export const restartKubelet = defineStep<RestartStep>({
   },
 });
 
-/** The kubelet of an earlier cluster is not meant: its node is rebooted, which also ends that cluster's pods. */
+/** Excludes a kubelet of an earlier cluster. That node is rebooted instead, which also stops the old pods. */
 export function hasLostNode(node: NodeObservation): boolean {
   const isMissing = valueOf(node.facts.kubernetesNode) === null;
   return isMissing && valueOf(node.facts.kubelet)?.hasLostNode === true && earlierCluster(node) === undefined;
@@ -44,7 +44,7 @@ function planRestart(draft: Draft, observed: NodeObservation): void {
     node: observed.node,
     args: { startedAt: valueOf(observed.facts.kubelet)?.startedAt ?? 0 },
     because: `Kubernetes has no Node ${observed.node} any more, and a kubelet registers only when it starts`,
-    // Not `restart`: that would wait for other nodes, and this one serves nothing of the cluster.
+    // The impact `restart` would wait for other nodes, which is needless for an unregistered node.
     impact: 'live',
     waitingFor: `${observed.node} to register with Kubernetes`,
     estimateMs: ESTIMATES_MS.restart,

@@ -27,13 +27,13 @@ export const waitConfigured = defineStep<WaitStep>({
   judge,
 });
 
-/** Talos' stages of a node that has its config and no reboot before it any more. */
+/** The Talos stages of a configured node with no reboot pending. */
 const CONFIGURED_STAGES = new Set(['booting', 'running']);
 
 function judge(step: WaitStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   const install = node === undefined ? undefined : valueOf(node.facts.install);
-  // It says so some seconds before it reboots, and falls back into maintenance then.
+  // Talos reports an install failure a few seconds before it reboots into maintenance mode.
   if (install?.failure !== undefined && !isInstalled(node))
     return {
       kind: 'failed',
@@ -42,7 +42,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
       hint: hintOf(install.failure),
     };
   if (node?.reached.kind === 'maintenance') {
-    // It had its config before this step began; from there nothing leads back but a failed install or a wipe.
+    // The node was configured before this step, so only a failed install or a wipe explains maintenance mode.
     return {
       kind: 'failed',
       code: 'failed',
@@ -64,7 +64,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
   return judgeDisk(step, node, stage.stage);
 }
 
-/** Talos may find a disk late. After a failure it soon tries again, at first at once: a pause as long as this one follows several. */
+/** Talos may detect a disk late. It retries a failed install with backoff, so a pause this long means several failures. */
 const PATIENCE_MS = { pending: 2 * 60_000, failed: 20_000 } as const;
 
 /** Since 1.14 a controller installs, and tries again by itself: `pending: no disk matched the selector`, `failed: …`. */

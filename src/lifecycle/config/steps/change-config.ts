@@ -1,6 +1,6 @@
 /**
- * Brings changed settings to a running node without a reboot. Done when they are in effect there, not when they are stored. What needs a reboot,
- * changes the node's network, or is not for a running node at all is never sent.
+ * Applies changed settings to a running node without a reboot, and waits until they are in effect. Never sends changes that need a reboot,
+ * alter the network, or cannot apply to a running node.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
@@ -108,14 +108,14 @@ export const changeConfig = defineStep<ChangeStep>({
 
 function settles(step: ChangeStep, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
   if (sends(step, difference)) return true;
-  // The image of the kubelet moves with its other settings.
+  // Adding or removing the whole KubeletConfig document also moves the kubelet's image field.
   return (
     isImageOf('kubelet', difference) &&
     differences.some((one) => one.document === 'KubeletConfig' && one.path === '' && sends(step, one))
   );
 }
 
-/** The canary, then wave by wave: the control planes one after another, then the workers. A mistake is seen on the first one. */
+/** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
 export function planConfigChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const unrest = whyNotUp(cluster, observation);
@@ -195,7 +195,7 @@ function shownChange(difference: ConfigDifference): string {
   return `${changeText(difference)}${isForUpgrades(difference) ? ' (stored for its next upgrade)' : ''}`;
 }
 
-/** Differences that end without a reboot and without touching the node's network; those of Talos' manifests only when somebody asks for them. */
+/** The differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
 function changesWithoutReboot(observed: NodeObservation, takesManifests: () => boolean): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !takesChanges(observed)) return [];
@@ -211,14 +211,14 @@ function isAtOnce(difference: ConfigDifference): boolean {
   return effect?.kind === 'live' || effect?.kind === 'restart' || isForUpgrades(difference);
 }
 
-/** The installer of an upgrade reads these from the config that the node has. */
+/** True for settings that an upgrade's installer reads from the node's current config. */
 function isForUpgrades({ document, path }: ConfigDifference): boolean {
   return (
     document === 'v1alpha1' && /^machine\.install\.(extraKernelArgs|legacyBIOSSupport|grubUseUKICmdline)\b/.test(path)
   );
 }
 
-/** The config would only name the kernel arguments of the image that the node runs. It gets them before its next upgrade. */
+/** True if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
 export function repeatsImage({ input }: Draft, observed: NodeObservation, { path, change }: ConfigDifference): boolean {
   const wanted = input.images?.get(observed.node);
   if (wanted === undefined || change !== 'added' || path !== 'machine.install.extraKernelArgs') return false;
@@ -239,7 +239,7 @@ function restartedBy(
   return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
 }
 
-/** From the documents of Talos 1.14 these get other arguments and files than from the older fields, whatever else changes. */
+/** Components that restart when the config is rewritten for Talos 1.14, since the new documents give them different arguments and files. */
 const OF_A_REWRITE = ['kubelet', ...STATIC_PARTS];
 
 function isRewritten({ facts }: NodeObservation): boolean {
@@ -277,7 +277,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
       'The config is stored, and the kernel does not have the value: its name or value may be wrong.',
     );
   const judgement = judgeRestarts(node, { parts: restarts, before, evidence: evidenceOf(step, node) });
-  // The steps that bring a repaired node up wait for the rest.
+  // After a repair, the bring-up steps do the remaining waits.
   if (judgement.kind !== 'done' || isRepair(step)) return judgement;
   const kubernetes = valueOf(node.facts.kubernetesNode);
   if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
@@ -285,7 +285,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   return awaitNodeKeys(step, node) ?? awaitReadBacks(node, before) ?? judgement;
 }
 
-/** Talos writes labels, annotations and taints in one request: one that Kubernetes refuses keeps all of them from the Node. */
+/** Talos writes labels, annotations and taints in one request, so one rejected key blocks them all. */
 function awaitNodeKeys(step: ChangeStep, { node, facts }: NodeObservation): Judgement | undefined {
   const unwritten = (valueOf(facts.nodeDrift) ?? []).filter(({ kind }) => kind === 'unwritten');
   if (step.args.writesNode !== true || unwritten.length === 0) return undefined;
@@ -298,7 +298,7 @@ function awaitNodeKeys(step: ChangeStep, { node, facts }: NodeObservation): Judg
   };
 }
 
-/** "In effect" is said only of what the node or Kubernetes has reported. */
+/** Calls a change "in effect" only if the node or Kubernetes has confirmed it. */
 function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
   const isNodeUnread = step.args.writesNode === true && facts.nodeDrift.kind === 'unread';
   const changes = step.args.changes;
@@ -310,7 +310,7 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
   ].join('; ');
 }
 
-/** So long the controllers may take until they restart what a change is about. */
+/** How long Talos' controllers may take to begin restarting the affected services. */
 const FOLLOW_MS = 2_000;
 
 function isSysctlOf(step: ChangeStep, part: string): boolean {
@@ -356,7 +356,7 @@ export async function sendPlannedChanges(
   await sendConfig(node, config, 'no-reboot', restartsApi ? () => moveVipAway(node, context) : undefined);
 }
 
-/** A node stays in sync without them, and would hang in its next boot. */
+/** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. */
 async function refuseSilentTimeServers(
   node: OpenNode,
   { running, config }: Readonly<Record<'running' | 'config', string>>,
@@ -369,7 +369,7 @@ async function refuseSilentTimeServers(
   const why = await whyNoTimeServer(node, after);
   if (why === undefined) return;
   throw new IchorError('failed', `${node.name} reaches none of its new time servers (${why})`, {
-    hint: 'Its config was not changed, and no later node was. Correct the time servers in the file, and run this again.',
+    hint: 'Neither this node nor any later one was changed. Correct the time servers in the file, and run this again.',
   });
 }
 
@@ -377,7 +377,7 @@ interface ChangeParts {
   readonly wanted: WantedConfig;
   readonly talos: string;
   readonly digest: Digest;
-  /** Of the machine: the same setting is named by other places where they are not known. */
+  /** The machine's links. Without them, the same setting would get different config paths. */
   readonly links: readonly ObservedLink[];
 }
 
@@ -389,7 +389,7 @@ export function withPlannedChanges(config: string, step: Step, { wanted, talos, 
   const whole = wholeForm(wanted);
   const named = (form: WantedConfig): number =>
     settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
-  // A part that was held back is only in the whole form.
+  // Held-back settings appear only in the complete config.
   const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
   const target = wantedForm(running, form, links);
   const changed = withSettings(running, target, {

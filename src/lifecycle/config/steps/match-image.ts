@@ -183,7 +183,7 @@ function because(needs: readonly string[], leftovers: readonly Leftover[]): stri
   ].join('; ');
 }
 
-/** Of some images the extensions are not known; then every document stays. */
+/** The leftovers that no extension of the image uses. Returns none if the image's extensions are unknown. */
 function unused(
   { leftovers = [] }: ConfigObservation,
   { extensions }: Pick<WantedImage, 'extensions'>,
@@ -193,7 +193,10 @@ function unused(
   return leftovers.filter((leftover) => !leftover.extensions.some((name) => present.has(name)));
 }
 
-/** The file had it, or its extension goes with this upgrade. What somebody has made on the node stays: it may be the only copy of a secret. */
+/**
+ * A leftover may be removed if it came from the file or this upgrade removes its extension. Config added directly on the node is kept, since
+ * it may be the only copy of a secret.
+ */
 function mayGo(leftover: Leftover, { differences }: ConfigObservation, observed: NodeObservation): boolean {
   const present = (running(observed).extensions ?? []).map(shortName);
   return (
@@ -209,7 +212,7 @@ function running({ facts }: NodeObservation): Pick<WantedImage, 'extensions'> {
   return extensions === undefined ? {} : { extensions };
 }
 
-/** Differences that this kind of step, an upgrade or the next boot ends. */
+/** True for a difference that `match-image`, an upgrade or the next boot resolves. */
 export function isOfImage(config: ConfigObservation, difference: ConfigDifference): boolean {
   const { lacks = [], leftovers = [] } = config;
   return (
@@ -222,7 +225,7 @@ function isWithin(path: string, whole: string): boolean {
   return path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }
 
-/** The missing parts of a config that its image needs, for people: `ExtensionServiceConfig/tailscale`, `machine.kubelet.nodeIP`. */
+/** Display names of the config that the image needs and the node lacks: `ExtensionServiceConfig/tailscale`, `machine.kubelet.nodeIP`. */
 export function neededNames(config: ConfigObservation | undefined): readonly string[] {
   return [...new Set((config?.lacks ?? []).map(({ document, path }) => nameOf(document, path)))];
 }

@@ -36,7 +36,7 @@ testJudge(rebootForConfig, args, [
     'it rebooted with another config',
     seen(secure('cp-1', RUNNING, OLD, VOTER, READY, boot('2'))),
     'failed',
-    'still runs its config of before',
+    'still runs its previous config',
     { before },
   ],
   ['it boots', seen(secure('cp-1', stage('booting'), NEW, boot('2'))), 'pending', 'to finish booting'],

@@ -1,6 +1,6 @@
 /**
- * Applies changes that take effect only at a boot: they are stored on the node, and then it reboots. Only with
- * a consent. Talos never decides the reboot itself: up to 1.13 it would cut off everything that the node does at that moment.
+ * With consent, stages changes that need a boot and then reboots the node. The reboot is never left to Talos, which up to 1.13 would abort
+ * whatever the node is doing.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
@@ -56,7 +56,7 @@ export const rebootForConfig = defineStep<RebootStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'config', 'bootId', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
+  // Allows a few minutes to stop pods, ten for server firmware, and time to wait for another node's disruption.
   deadlineMs: 45 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
@@ -81,7 +81,7 @@ export function planConfigReboots(draft: Draft): void {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
-    // The upgrade brings them with its own reboot.
+    // The upgrade's reboot applies these changes.
     if (wasPlanned(draft, `upgrade/${node.name}`)) continue;
     const differences = changesWithReboot(observed).filter(
       (difference) => !isPlannedChange(draft, node.name, difference),
@@ -151,7 +151,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
       ? {
           kind: 'failed',
           code: 'failed',
-          message: `${name} rebooted and still runs its config of before`,
+          message: `${name} rebooted and still runs its previous config`,
           hint: 'Somebody may have sent it another config meanwhile. `ichor plan` shows what differs.',
         }
       : due(`${name} to reboot with its new config`);
@@ -161,13 +161,16 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
 }
 
-/** All that a repair waits for, since the rest may need the repair of other nodes. The next control plane goes only when this one votes again. */
+/**
+ * A repair waits only for the node to be a voter again, since full health may depend on repairing other nodes. The next control plane reboots
+ * only after that.
+ */
 function awaitVote(step: RebootStep, node: NodeObservation): Judgement | undefined {
   if (step.args.wasVoter !== true || isVoter(node)) return undefined;
   return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
 }
 
-/** Until then the other members dial an address at which it no longer listens. */
+/** Waits for etcd to learn the new peer address; until then the other members dial the old one. */
 function awaitPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
   const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
   if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
@@ -181,7 +184,7 @@ export function admit(step: NodeStep<PlaceArguments>, observation: Observation):
   if (isRepair(step) ? !takesChanges(node) : valueOf(node.facts.stage)?.stage !== 'running')
     return wait(`${step.node} to be running`);
   if (valueOf(node.facts.bootId) === undefined)
-    return wait(`${step.node} to tell its boot id, without which its reboot cannot be seen`);
+    return wait(`${step.node} to report its boot id, which is needed to detect the reboot`);
   return isRepair(step) ? GO : admitWithVoters(step, observation);
 }
 
@@ -190,7 +193,7 @@ async function run(step: RebootStep, context: StepContext, node: OpenNode): Prom
   return step.args.drain === false ? sendPower(node, context, { kind: 'reboot' }) : rebootCleared(node, context);
 }
 
-/** The running config with the changes that the step names, where the next boot reads it. */
+/** Stages the running config plus the step's changes for the next boot. */
 export async function storeForBoot(step: Step, context: StepContext, node: OpenNode): Promise<void> {
   const wanted = renderedConfig(context, node.name);
   const running = await readRunningConfig(node);

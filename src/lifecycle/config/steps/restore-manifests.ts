@@ -86,7 +86,7 @@ function whyLeftDeleted(manifest: string, { platform, nodes }: Observation): str
   return other && `${other.product} runs in the cluster, and may have replaced it`;
 }
 
-/** The health check at the end of the run waits for their pods. */
+/** Checks only that the objects exist. The run's final health check waits for their pods. */
 function judge({ args }: RestoreStep, { manifests }: Observation): Judgement {
   if (manifests?.kind !== 'read') return pending(`the objects of Talos' manifests (${manifests?.why ?? 'not read'})`);
   const left = manifests.value.filter(({ object, state }) => state === 'absent' && args.objects.includes(object));

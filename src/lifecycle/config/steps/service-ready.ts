@@ -1,6 +1,6 @@
 /**
- * Waits for a service that fails on one node, before another node gets the same setting of it: an earlier run may have broken the service with this
- * very change.
+ * Waits for a failing service on one node before another node gets the same setting, because an earlier run may have broken the service with
+ * that change.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
@@ -31,7 +31,7 @@ interface FailingService {
   readonly why: string;
 }
 
-/** `dueRestarts`: the services for which the file has a change on that node. Such a change may mend the service, so nobody waits for it. */
+/** `dueRestarts` returns a node's services that have a pending change. They are excluded, since the change may fix them. */
 export function failingServices(
   { input: { cluster, observation } }: Draft,
   dueRestarts: (node: NodeSpec, observed: NodeObservation) => readonly string[],

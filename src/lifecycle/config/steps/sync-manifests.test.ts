@@ -26,7 +26,7 @@ testJudge(syncManifests, { version: 'v1.36.3' }, [
     'pending',
     'not Ready: w-1',
   ],
-  ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'nothing of it'],
+  ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'no versioned workload'],
   ['not read', { ...seen(), manifests: unread('the API is silent') }, 'pending', 'the API is silent'],
   ['not asked for', seen(), 'pending', 'to tell'],
 ]);

@@ -1,6 +1,6 @@
 /**
- * Brings what Talos has put into the cluster (kube-proxy, CoreDNS, flannel, inline manifests) to the form that its manifests give it now: the last part
- * of a Kubernetes upgrade, and for changed settings when somebody asks for it. Objects of GitOps, Helm or a person stay as they are, and nothing is removed.
+ * Updates the objects that Talos created (kube-proxy, CoreDNS, flannel, inline manifests) to match its current manifests. Runs at the end of a
+ * Kubernetes upgrade, or on request after a settings change. Removes nothing, and skips objects owned by GitOps, Helm or a user.
  */
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
 import { syncManifests as syncObjects, type ManifestLook } from '../../../kubernetes/bootstrap-manifests.ts';
@@ -41,9 +41,7 @@ function updateText({ args }: SyncStep): string {
 
 function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')
-    return pending(
-      `the cluster to tell what it has of Talos' manifests${manifests === undefined ? '' : ` (${manifests.why})`}`,
-    );
+    return pending(`the objects of Talos' manifests to be read${manifests === undefined ? '' : ` (${manifests.why})`}`);
   const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (behind.length > 0) return due(`${namesOf(behind)} to be updated`);
   if (areManifestsDue === true) return due('the objects to be compared with the new manifests');
@@ -66,7 +64,7 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   });
   const absent = manifests.value.filter(({ state }) => state === 'absent');
   const missing = absent.length === 0 ? '' : `; not in the cluster: ${namesOf(absent)}`;
-  return done(`${versions.length === 0 ? 'nothing of it is left to Talos' : versions.join(', ')}${missing}`);
+  return done(`${versions.length === 0 ? 'no versioned workload is managed by Talos' : versions.join(', ')}${missing}`);
 }
 
 function namesOf(looks: readonly ManifestLook[]): string {
@@ -80,12 +78,12 @@ async function run(_step: SyncStep, context: StepContext): Promise<ActionOutcome
   for (const { name } of controlPlanes(cluster)) {
     const node = await openNode(name, context);
     const manifests = node === undefined ? [] : await readBootstrapManifests(node.session, node.options);
-    // One that has just booted has not made them yet.
+    // A control plane that has just booted has not rendered its manifests yet.
     if (manifests.length === 0) continue;
     const changed = await syncObjects(server, manifests, { signal });
     await noteManifestsSynced(server, { signal });
     report(changed.length === 0 ? 'all objects are as their manifests say' : `updated ${changed.join(', ')}`);
     return { kind: 'accepted' };
   }
-  return { kind: 'retry', why: 'a control plane to tell its manifests' };
+  return { kind: 'retry', why: 'a control plane to report its manifests' };
 }

@@ -14,7 +14,7 @@ testJudge(unstageConfig, {}, [
   ['it is away', seen(away('cp-1')), 'pending', 'to answer'],
   ['its config was not read', seen(secure('cp-1')), 'pending', 'the config of cp-1'],
   ['the change is still stored', stored({ unwantedStored: ENV }), 'pending', 'to store the config that it runs'],
-  ['nothing is stored', stored({}), 'done', 'its next boot brings nothing'],
+  ['nothing is stored', stored({}), 'done', 'no unwanted change is staged'],
 ]);
 
 testJudge(unstageConfig, { isWanted: true }, [

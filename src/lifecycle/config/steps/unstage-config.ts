@@ -1,6 +1,6 @@
 /**
- * Takes back what a killed run has stored for a node's next boot and the file does not say any more: the node stores the config that it runs. What
- * somebody else has stored there stays, and is named.
+ * Discards a config that a killed run staged and the file no longer asks for, by reapplying the running config. A config staged by someone
+ * else is kept and reported.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
@@ -54,14 +54,15 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
     draft,
     seen,
     { changes: unwanted.map(changeText) },
-    'an earlier run has stored it, and the file does not say it any more',
+    'an earlier run staged changes that the file no longer asks for',
   );
   return [];
 }
 
 /**
- * Stored changes that the file still wants are in the way of `first`, the step that sends the node a config first, unless it makes just these. Talos
- * keeps one stored config only, and a reboot for another reason would bring a new name without the rest of a rename. Their own step stores them again.
+ * Discards staged changes before `first`, the node's first config-sending step, unless that step makes exactly those changes. Talos keeps only
+ * one staged config, and an unrelated reboot could apply a new hostname without the rest of the rename. The step that owns the changes stages
+ * them again.
  */
 export function planUnstagingBefore(draft: Draft, first: Step): void {
   const seen = nodeIn(draft.input.observation, first.node ?? '');
@@ -97,7 +98,7 @@ function unwantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
   return valueOf(facts.config)?.unwantedStored ?? [];
 }
 
-/** Without what an upgrade has stored for its image: that is in nobody's way. */
+/** The staged changes that the file still wants, except those for an upgrade's image, which conflict with nothing. */
 function wantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(facts.config);
   return config?.wantedStored?.filter((difference) => !isOfImage(config, difference)) ?? [];
@@ -109,7 +110,7 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
   return unwantedOf(node).length > 0 || (step.args.isWanted === true && wantedOf(node).length > 0)
     ? due(`${step.node} to store the config that it runs`)
-    : done('its next boot brings nothing that the file does not say');
+    : done('no unwanted change is staged for its next boot');
 }
 
 function admit(step: UnstageStep, observation: Observation): Admission {

@@ -1,6 +1,6 @@
 /**
- * Writes to a Node in Kubernetes what the file says and Talos does not bring there: taints of workers, whose kubelets may not change them once they are
- * registered, and labels and annotations that somebody has set to another value by hand. What the file never had stays.
+ * Writes Node settings that Talos does not apply: worker taints, which a registered kubelet may not change, and labels and annotations that
+ * were overwritten by hand. Keys that were never in the file are kept.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { isRecord } from '../../../base/record.ts';
@@ -44,16 +44,16 @@ export function planNodeWrites(draft: Draft): void {
         keys: drifts.map(keyText),
         taints: drifts.some(({ what }) => what === 'taint'),
       },
-      because: 'its Node is not as the file says, and Talos leaves that as it is',
+      because: 'its Node differs from the file, and Talos does not correct that',
       impact: 'live',
       facts: factDigests(draft, observed, ['nodeDrift']),
-      waitingFor: `Kubernetes to have the Node ${name} as the file says`,
+      waitingFor: `the Node ${name} to match the file`,
       estimateMs: ESTIMATES_MS.apply,
     });
   }
 }
 
-/** A taint that the kubelet registered with, and the file lacks, goes only when the file has had every taint that is missing now. */
+/** A taint from the kubelet's registration is removed only if all the taints to be removed once came from the file. */
 function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
   const differences = valueOf(facts.config)?.differences ?? [];
   const mayGo = differences.every(
@@ -109,7 +109,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
   const taints = keysOf('taint');
   const part = {
     metadata: {
-      // A list is written as a whole: what somebody else has put into it meanwhile must not get lost.
+      // The taint list is replaced as a whole, so guard against concurrent writes.
       resourceVersion: present.metadata.resourceVersion,
       labels: Object.fromEntries(keysOf('label').map((key) => [key, spec.labels[key]])),
       annotations: {
@@ -136,7 +136,7 @@ function withTaints(present: unknown, { taints }: NodeSpec, keys: readonly strin
   return [...kept, ...wanted];
 }
 
-/** The config of a running worker never gets them: only this tells later that they came from the file. Null removes the annotation. */
+/** The annotation that records which taints came from the file, since a running worker's config never gets them. Null removes the annotation. */
 function ownTaints(annotation: string | undefined, { taints }: NodeSpec, written: readonly string[]): string | null {
   const before = keysIn(annotation);
   const own = Object.keys(taints).filter((key) => before.has(key) || written.includes(key));

@@ -29,27 +29,27 @@ export type ConsentAction = (typeof CONSENT_ACTIONS)[number];
 /** `erase:w-1/nvme0n1` */
 export type ConsentWord = `${ConsentAction}:${string}`;
 
-/** The consents that are given, as words. */
+/** The given consents, as `ACTION:SUBJECT` strings. */
 export type Confirmed = ReadonlySet<string>;
 
 export interface Consent {
   readonly action: ConsentAction;
-  /** A node, a part of one (`w-1/nvme0n1`), or a thing of the cluster (`gate/ceph`). */
+  /** A node, one of its components (`w-1/nvme0n1`), or a cluster-wide item (`gate/ceph`). */
   readonly subject: string;
   /** What is lost or put at risk, as a sentence without a full stop. */
   readonly loss: string;
-  /** Without a `required` one the plan is refused; without an `optional` one a part of the work is left out. An `override` is never asked for. */
+  /** A missing `required` consent refuses the plan, and a missing `optional` one skips part of the work. An `override` is never prompted for. */
   readonly need: 'required' | 'optional' | 'override';
-  /** The node that it is about. */
+  /** The affected node. */
   readonly node?: string;
-  /** What to do instead. */
+  /** Suggests an alternative to consenting. */
   readonly hint?: string;
-  /** One word that gives this consent together with others of its plan. */
+  /** A broader `--confirm` value that grants this consent along with others in the plan. */
   readonly coveredBy?: ConsentWord;
 }
 
 export interface PlannedConsent extends Consent {
-  /** The word that gives it; absent while it is missing. */
+  /** The `--confirm` value that granted the consent; absent if it was not granted. */
   readonly givenAs?: string;
 }
 
@@ -57,12 +57,12 @@ export function wordOf({ action, subject }: Pick<Consent, 'action' | 'subject'>)
   return `${action}:${subject}`;
 }
 
-/** The fewest words that give all of these consents. */
+/** The fewest `--confirm` values that grant all these consents. */
 export function wordsFor(consents: readonly Consent[]): readonly ConsentWord[] {
   return [...new Set(consents.map((consent) => consent.coveredBy ?? wordOf(consent)))];
 }
 
-/** For a hint: `` `--confirm reboot:w-1,reboot:w-2` ``. `command` goes before it. */
+/** Formats the flag for a hint, optionally after `command`: `` `--confirm reboot:w-1,reboot:w-2` ``. */
 export function confirmText(words: readonly ConsentWord[], command = ''): string {
   return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(words)].map(shellWord).join(',')}\``;
 }
@@ -72,7 +72,7 @@ export const SKIP_WINDOW = 'skip:window';
 export const SKIP_GATES = 'skip:gates';
 export const ERASE_KEPT = 'erase:kept-secrets';
 
-/** Whether the gate of this name is not waited for. */
+/** Returns a predicate that is true for the gates that the user chose to skip. */
 export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
   return (gate) => confirmed.has(SKIP_GATES) || confirmed.has(`skip:gate/${gate}`);
 }
@@ -83,7 +83,7 @@ export function destroyConsent(cluster: string): Consent {
   return { action: 'destroy', subject: cluster, loss, need: 'required' };
 }
 
-/** Ends the cluster, and erases the system disks that the plan lists. It covers no data disk. */
+/** The `--confirm` value that allows destroying the cluster and erasing the plan's system disks, but no data disks. */
 export function systemDisksWord(cluster: string): ConsentWord {
   return `destroy:${cluster}/system-disks`;
 }

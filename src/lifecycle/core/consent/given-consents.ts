@@ -1,4 +1,4 @@
-/** What a person has given with `--confirm` or answered, compared with what plans need. Only this file knows how a word was typed. */
+/** Matches the user's `--confirm` values and prompt answers against the consents that plans need. Only this file sees the values as typed. */
 import { IchorError } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -27,10 +27,10 @@ export interface Subjects {
 }
 
 export class GivenConsents {
-  /** What planners and steps ask. It follows answers, and what the short forms have turned out to mean. */
+  /** The granted consents that planners and steps check. Updated as the user answers prompts and as short forms are resolved. */
   readonly words = new Set<string>();
   readonly #meanings = new Map<string, readonly string[]>();
-  /** The consents of plans that a covering word has given. */
+  /** The consents granted through their `coveredBy` value. */
   readonly #covered = new Set<string>();
 
   constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {
@@ -42,7 +42,7 @@ export class GivenConsents {
     this.#mean(wordOf(consent), [wordOf(consent)]);
   }
 
-  /** Each consent with the word that gives it. A covering word gives a consent only once a plan has listed it here. */
+  /** Pairs each consent with the value that grants it. A covering value grants only consents that were passed to this method. */
   match(consents: readonly Consent[]): readonly PlannedConsent[] {
     return consents.map((consent) => {
       const word = wordOf(consent);
@@ -56,7 +56,7 @@ export class GivenConsents {
     });
   }
 
-  /** A bare name gives one kind of consent in a run. Returns the refusal where a plan needs several for it. */
+  /** Resolves each bare name to one kind of consent for the run. Returns an error if the plan makes a name ambiguous. */
   settle(consents: readonly Consent[]): IchorError | undefined {
     for (const [typed, meanings] of this.#meanings) {
       const meant = consents.filter((consent) => meanings.includes(wordOf(consent)));
@@ -77,7 +77,7 @@ export class GivenConsents {
     return undefined;
   }
 
-  /** Warnings of the words that name nothing. One that this plan has no use for may be left from a run that is done. */
+  /** Warns about values that name nothing in the cluster. Valid but unused values pass, since they may be left over from a finished run. */
   unknownWords(subjects: Subjects, consents: readonly Consent[]): readonly Finding[] {
     const needed = new Set<string>(consents.map(wordOf));
     return [...this.#meanings]
@@ -98,7 +98,7 @@ export class GivenConsents {
   }
 }
 
-/** A network trial and a reboot of the only control plane risk the same: some minutes without the cluster. */
+/** `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few minutes of downtime. */
 function kindOf(word: string): string {
   return word.replace(/^interrupt:/, 'reboot:');
 }
@@ -120,7 +120,7 @@ function namesSomething(word: string, { cluster, machines, addons, gates, factor
     case 'remove':
     case 'overwrite':
       return head === 'addon' && addons.includes(name);
-    // The preview of a drain has the cluster's budgets, and warns of others.
+    // The drain preview knows the cluster's budgets and warns about unknown ones.
     case 'suspend':
       return head === 'budget' && more.length === 1;
     case 'skip':

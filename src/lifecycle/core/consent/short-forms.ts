@@ -1,6 +1,6 @@
 /**
- * The words that `--confirm` took before it had actions. They keep their meaning for good, and these tables never grow: a short form must not
- * allow what its user could not know of.
+ * Legacy `--confirm` values without an action. Never change or extend these tables: a short form must not allow something that its user could
+ * not have known about.
  */
 import { ERASE_KEPT, SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, type ConsentWord } from './consent.ts';
 
@@ -23,7 +23,7 @@ const PREFIXES = new Map<string, (rest: string) => ConsentWord>([
   ['budget', (place) => `suspend:budget/${place}`],
 ]);
 
-/** All that a short form may stand for. The name of a node of the file means that node and nothing else. */
+/** Every consent that a short form may stand for. A node name from the file always refers to that node. */
 export function meaningsOf(word: string, nodes: ReadonlySet<string>): readonly ConsentWord[] {
   const [head = '', ...parts] = word.split('/');
   const rest = parts.join('/');

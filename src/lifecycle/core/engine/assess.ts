@@ -32,7 +32,7 @@ export interface AssessParts {
 export interface Patience {
   /** How long to wait for the health checks. */
   readonly checksMs: number;
-  /** How long to assess again while `isOpen`. */
+  /** How long to keep reassessing while `isOpen` returns true. */
   readonly causesMs: number;
   /** True while the result may still change by itself. */
   isOpen(result: Assessment): boolean;
@@ -40,7 +40,7 @@ export interface Patience {
 
 const PAUSE_MS = 3_000;
 
-/** `known`: an observation from just now. */
+/** Pass `known` to reuse a fresh observation and plan. */
 export async function assess(
   parts: AssessParts,
   { checksMs, causesMs, isOpen }: Patience,

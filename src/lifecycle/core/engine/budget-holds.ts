@@ -1,7 +1,4 @@
-/**
- * Budgets that are taken out while nodes are away, and GitOps that is paused for it: the first node that needs that does it, the last one that is back
- * ends it.
- */
+/** Suspends disruption budgets, and pauses their GitOps sync, from the first drain that needs it until the last such node is back. */
 import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
 import { budgetOf, guards } from '../../../kubernetes/drain/budgets.ts';
 import { placedPod } from '../../../kubernetes/drain/pods.ts';
@@ -20,14 +17,14 @@ export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly Objec
 export class BudgetHolds {
   readonly #budgets: readonly ObjectPlace[];
   readonly #nodes = new Set<string>();
-  /** One node after the other: what one puts back would undo what another has just taken out. */
+  /** Serialises the calls, so that one node does not restore a budget that another has just suspended. */
   readonly #turn = createLimiter(1);
 
   constructor(confirmed: ReadonlySet<string>) {
     this.#budgets = confirmedBudgets(confirmed);
   }
 
-  /** For a node that is cordoned: only the budgets of its own pods. Says what is out or paused. */
+  /** Suspends the confirmed budgets that cover pods on a cordoned node. Returns what was suspended or paused. */
   take(objects: ObjectServer, node: string, holder: string, signal: AbortSignal): Promise<readonly string[]> {
     return this.#turn.run(async () => {
       const taken: string[] = [];
@@ -42,7 +39,7 @@ export class BudgetHolds {
         };
         const pods = (await objects.list(query, { signal })).map(placedPod);
         if (!pods.some((pod) => guards(budgetOf(budget), pod))) continue;
-        // Before the calls: an answer may be lost.
+        // Record the node before the calls, since a response may be lost.
         this.#nodes.add(node);
         taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));
         await suspendBudget(objects, place, holder, { signal });

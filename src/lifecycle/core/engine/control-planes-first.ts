@@ -4,7 +4,7 @@
  */
 import { monotonic, type Clock } from '../../../base/system.ts';
 
-/** How far the control planes are ahead. */
+/** How long workers wait after all control planes have begun. */
 const LEAD_MS = 1_000;
 /** When a control plane cannot begin, the workers wait no longer than this. */
 const LONGEST_WAIT_MS = 5_000;
@@ -15,14 +15,14 @@ export class HeadStart {
   readonly #ahead: Set<string>;
   #begunAt: number | undefined;
 
-  /** `ahead`: ids of the steps with which control planes begin. */
+  /** `ahead` holds the ids of the control planes' first steps. */
   constructor(clock: Clock, ahead: readonly string[]) {
     this.#clock = clock;
     this.#startedAt = monotonic(clock);
     this.#ahead = new Set(ahead);
   }
 
-  /** The step has acted, or has ended without. */
+  /** Records that a step has acted or ended. */
   begun(step: string): void {
     if (this.#ahead.delete(step) && this.#ahead.size === 0) this.#begunAt = monotonic(this.#clock);
   }

@@ -1,12 +1,12 @@
 /**
- * Which nodes this run has taken away and not yet seen back: a node counts until the last of its steps has an outcome, unless the step that took it
- * away has seen it back (`endsOutage`).
+ * Tracks the nodes that this run has disrupted. A node counts until its last step ends, or until the disrupting step ends if that has the
+ * `endsOutage` trait.
  */
 import type { Step } from '../step/step.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
 export class DisruptionLog {
-  /** Nodes for which these steps have begun the commands of gates. Their records are not those of an earlier run. */
+  /** Nodes whose gate commands these steps started, so that their records are not mistaken for an earlier run's. */
   readonly gated: Set<string> = new Set();
   readonly #open: Map<string, number>;
   readonly #begun = new Map<string, Step>();
@@ -23,7 +23,7 @@ export class DisruptionLog {
     if (step.node !== undefined) this.#begun.set(step.node, step);
   }
 
-  /** Id of a step with which a node was taken away, or was to be, and that has failed: no other node goes after that. */
+  /** The id of a failed disruptive step. No other node is disrupted after it. */
   get failed(): string | undefined {
     return this.#failed;
   }

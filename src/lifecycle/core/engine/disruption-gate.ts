@@ -13,13 +13,13 @@ export type Clearance =
   | { readonly kind: 'seen'; readonly observation: Observation }
   | { readonly kind: 'wait'; readonly waitingFor: string };
 
-/** After a rename only the boot id tells which of two Nodes is the machine's. */
+/** Includes the boot id, the only way to identify a machine's Node after a rename. */
 const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {
   controlplane: ['stage', 'services', 'etcd', 'bootId', 'kubernetesNode', 'notInEffect', 'apiServer'],
   worker: ['stage', 'services', 'bootId', 'kubernetesNode'],
 };
 
-/** `known` is the earlier observation; the new one replaces it. */
+/** Observes the node's peers and merges the result into `known`, the earlier observation. */
 export async function lookBeforeDisruption(
   { cluster, observer }: GateParts,
   known: Observation,

@@ -1,6 +1,6 @@
 /**
- * Runs the steps of a plan: each as soon as those that it waits for are done, side by side, generic over their kinds. There is an
- * observation before and after every action; nothing is done twice, and a step is "done" only when the later observation shows it.
+ * Runs a plan's steps concurrently, each as soon as its dependencies are done. The engine observes before and after every action, so that
+ * nothing is done twice and a step is done only when an observation confirms it.
  */
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { Clock } from '../../../base/system.ts';
@@ -29,17 +29,17 @@ export interface Engine {
   /** Number of actions that run at once, for control planes and for workers each. */
   readonly parallel: number;
   readonly kindOf?: (step: Step) => StepDefinition;
-  /** Whether the step may still begin by the clock; absent where no maintenance window counts. */
+  /** True if the step still fits its maintenance window. Absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** Absent where no other program can change the cluster. */
+  /** Absent if no other program can change the cluster. */
   readonly lease?: RunLease | undefined;
-  /** What to do after a deadline, for a command that must not simply be repeated. A step's own hint comes first. */
+  /** The hint after a timeout, for a command that must not simply be repeated. A step's own hint takes precedence. */
   readonly deadlineHint?: string;
-  /** Told when the call of a step was accepted, or may have arrived. */
+  /** Called when a step's request was accepted or may have arrived. */
   readonly onCalled?: (step: Step) => void;
 }
 
-/** Adds head and sequence number; `about` names the step and node of the event. */
+/** Emits an event with a header and sequence number; `about` names its step and node. */
 export type Emit = (body: EventBody, about?: { readonly node?: string; readonly step?: string }) => void;
 
 export type StepOutcome =
@@ -70,7 +70,7 @@ export async function runSteps(
     headStart: new HeadStart(engine.clock, firstOfControlPlanes(engine, steps)),
   };
   for (const step of steps) {
-    // Steps come after those that they wait for, so these have their promises already.
+    // Steps are in dependency order, so the promises of their dependencies exist already.
     const before = step.waitsFor.flatMap((id) => outcomes.get(id) ?? []);
     outcomes.set(step.id, runInTurn(shared, step, before, signal));
   }
@@ -78,15 +78,15 @@ export async function runSteps(
 }
 
 /**
- * Many: a look at a silent machine takes seconds and costs nothing, and must not delay the others. Fewer for workers, so that a look at a
- * control plane does not queue behind a hundred of them.
+ * Limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and must not delay the others. The
+ * workers' limit is lower so that they do not crowd out the control planes.
  */
 const LOOKS_AT_ONCE = { controlplane: 256, worker: 32 } as const;
 
 interface Shared {
   readonly engine: Engine;
   readonly looks: Readonly<Record<NodeSpec['role'], Limiter>>;
-  /** The cluster waits for its control planes, so they do not queue behind a hundred workers. */
+  /** One limiter per role, so that control planes do not queue behind a hundred workers. */
   readonly actions: Readonly<Record<NodeSpec['role'], Limiter>>;
   readonly disruptions: DisruptionLog;
   readonly joining: JoiningWorkers;
@@ -95,7 +95,7 @@ interface Shared {
   readonly headStart: HeadStart;
 }
 
-/** The steps with which control planes begin to change something. */
+/** The control planes' steps that have an action and no dependencies. */
 function firstOfControlPlanes(engine: Engine, steps: readonly Step[]): readonly string[] {
   return steps
     .filter((step) => step.waitsFor.length === 0 && (engine.kindOf ?? kindOf)(step).action !== undefined)

@@ -1,4 +1,4 @@
-/** Gives the events of a run their head and number, and hands them to all sinks in order. */
+/** Adds a header and sequence number to a run's events, and passes them to every sink in order. */
 import type { Clock } from '../../../base/system.ts';
 import type { Emit } from './engine.ts';
 import type { EventSink } from './event.ts';

@@ -21,11 +21,14 @@ interface EventHead {
 
 export type EventBody =
   | { readonly kind: 'run-started'; readonly cluster: string; readonly command: string; readonly commit?: string }
-  /** `complete` false: one node was read again while a step waited. */
+  /** `complete` is false for the partial observations of a waiting step. */
   | { readonly kind: 'observed'; readonly nodes: readonly NodeObservation[]; readonly complete: boolean }
   | { readonly kind: 'plan'; readonly plan: Plan }
   | { readonly kind: 'step-started'; readonly description: string; readonly expectedMs: number }
-  /** Sent when what is waited for changes, and again every ten seconds. `since` is the epoch time from which the step has waited, its time in a queue apart. */
+  /**
+   * Sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding time in a
+   * queue.
+   */
   | {
       readonly kind: 'step-waiting';
       readonly what: string;
@@ -34,11 +37,11 @@ export type EventBody =
       readonly expectedMs: number;
       readonly deadlineMs: number;
     }
-  /** With `manual` the step waits until somebody has done that with the node; it is sent once. */
+  /** `manual` is sent once and names a task that the user must do on the node while the step waits. */
   | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask }
   | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number }
   | { readonly kind: 'step-skipped'; readonly evidence: string }
-  /** It turned out that this plan cannot bring it about; the run plans anew when the other steps have ended. */
+  /** The step cannot succeed under this plan. The run replans when the other steps have ended. */
   | { readonly kind: 'step-replanned'; readonly why: string }
   /** Not run, because a step that it waits for failed or the run was stopped. */
   | { readonly kind: 'step-blocked'; readonly by: string }
@@ -54,14 +57,14 @@ export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;
 export type EventSink = (event: RunEvent) => void;
 
 export interface NodeDrill {
-  /** The longest time without an answer at the endpoint; absent when it did not answer from here before the drill either. */
+  /** The endpoint's longest outage; absent if it was unreachable from this computer before the drill. */
   readonly endpointSilentMs?: number;
-  /** The longest time for which Kubernetes was seen to have the Node as not Ready. */
+  /** The longest time for which the Node was observed as NotReady. */
   readonly notReadyMs: number;
-  /** The longest time in which no API server answered: the Node and the pods were not seen then. Absent where one always did. */
+  /** The longest gap in observing the Node and pods because no API server answered. Absent if there was no gap. */
   readonly unwatchedMs?: number;
-  /** Of the pods that were not Pending before, and could run on another node. */
+  /** The pod that was Pending longest, among pods that were not Pending before and could run on another node. */
   readonly longestPending?: { readonly pod: string; readonly ms: number };
-  /** From the reboot until the node, its pods and its volumes were as before. */
+  /** The time from the reboot until the node, its pods and its volumes had recovered. */
   readonly healthyMs: number;
 }

@@ -1,6 +1,6 @@
 /**
- * Workers that this run brings into the cluster. They count as unavailable until they are Ready: one may replace a worker that is gone, and after a
- * killed run nothing shows whether it does.
+ * Tracks the workers that join during this run. They count as unavailable until Ready, because they may replace lost workers, which cannot be
+ * determined after a killed run.
  */
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
@@ -28,12 +28,12 @@ export class JoiningWorkers {
     return [...this.#joining];
   }
 
-  /** Id of a step that left the cluster with one worker less: new hardware did not join. No node is disrupted after that. */
+  /** The id of the step at which a replacement worker failed to join. No node is disrupted after that. */
   get failed(): string | undefined {
     return this.#failed;
   }
 
-  /** A machine that never answers does not keep the others waiting for longer than its own steps wait. */
+  /** Stops counting a worker once its join step ends, even in failure, so that a dead machine does not block the others. */
   settle(step: Step, hasFailed: boolean): void {
     const { id, node = '' } = step;
     if (hasFailed && this.#joining.has(node) && this.#replacing.has(node)) this.#failed ??= id;

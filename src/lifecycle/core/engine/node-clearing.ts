@@ -1,6 +1,6 @@
 /**
- * Empties a node before it is taken away, and opens it for pods again afterwards: also after a failure and when the run is stopped. Where its pods
- * have nowhere else to go they are left to Talos, which stops them with the node.
+ * Drains a node before a disruption and uncordons it afterwards, even if the run fails or is stopped. If no other node can take the pods,
+ * Talos stops them with the node.
  */
 import { messageOf } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
@@ -35,7 +35,7 @@ export interface ClearingParts extends Pick<Engine, 'clock' | 'tools' | 'observe
   report(message: string): void;
 }
 
-/** A run that is stopped, or that has failed, does not end before so long when no API server takes the cordon back. */
+/** How long a stopped or failed run keeps trying to uncordon the node. */
 const LAST_ATTEMPTS_MS = 20_000;
 const PAUSE_MS = 1_000;
 
@@ -47,10 +47,10 @@ export class NodeClearing {
   /** The name of the Node on which this step has noted that the gates are due. */
   #noted: string | undefined;
   #before: ClusterShape | undefined;
-  /** Its owner had cordoned it before this step. */
+  /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
-  /** Of Talos on the node itself; undefined when it did not tell them. */
+  /** The node's Talos volumes before the disruption; undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
 
   constructor(parts: ClearingParts) {
@@ -58,11 +58,11 @@ export class NodeClearing {
     this.#commands = new NodeCommands(parts);
   }
 
-  /** The reason not to disrupt the node now; undefined when there is none. Remembers the state of the cluster before that. */
+  /** Returns a reason not to disrupt the node yet, if any. Otherwise records the cluster's state for later comparison. */
   async whyNotYet(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#parts;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
-    // What the commands have set may close a gate, as `noout` does with Ceph's.
+    // Skip the gates once their commands have run: a command may close its own gate, as Ceph's `noout` does.
     if (registered === undefined || session === undefined || this.#commands.haveBegun) return undefined;
     try {
       const left = await this.#commands.finishEarlier(observation, signal);
@@ -84,7 +84,7 @@ export class NodeClearing {
     }
   }
 
-  /** Parts that were well before the node went away and are not yet well again. */
+  /** Names something that was healthy before the disruption and has not recovered yet. */
   async whyNotAsBefore(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#parts;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
@@ -113,14 +113,14 @@ export class NodeClearing {
   ): Promise<string | undefined> {
     const { node, tools } = this.#parts;
     const skips = skippedGates(tools.confirmed);
-    // Storage does not return to a cordoned node. It is asked again before the next node goes.
+    // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
     const storage = asksStorage ? await whyStorageWaits(objects, { skips, signal }) : undefined;
     if (storage !== undefined) return `${storage}${cordonsText(observation)}`;
     return tools.confirmed.has(SKIP_GATES) ? undefined : tools.gates?.({ node, when, skips }, signal);
   }
 
-  /** The gates have passed, or the node stays away. A note that cannot be removed now makes the next run ask them again. */
+  /** Clears the Node's gate marker once the gates pass or the node stays down. If that fails, the next run checks the gates again. */
   async endGates(signal: AbortSignal): Promise<void> {
     const objects = this.#objects();
     if (this.#noted === undefined || objects === undefined) return;
@@ -128,7 +128,7 @@ export class NodeClearing {
     this.#parts.tools.expireNodes?.();
   }
 
-  /** False when its pods stay: no other node could take them, or the step wants no drain. */
+  /** Cordons and drains the node. Returns false if no other node could take its pods or the step needs no drain. */
   async clear(observation: Observation, signal: AbortSignal, { drains, leavesCluster }: Traits): Promise<boolean> {
     const { clock, lease, node, report, tools } = this.#parts;
     const registered = registeredNode(node, observation);
@@ -145,7 +145,7 @@ export class NodeClearing {
       return false;
     }
     const isAgain = this.#cordoned !== undefined;
-    // Before the call: its answer may be lost.
+    // Record the cordon before the call, since the response may be lost.
     this.#cordoned = registered.name;
     const holder = lease?.holder ?? 'ichor';
     await cordonNode(objects, registered.name, holder, { signal });
@@ -156,12 +156,12 @@ export class NodeClearing {
     return true;
   }
 
-  /** From now on the node may be down, whatever was last seen of it. */
+  /** Marks the node as possibly down, regardless of the last observation. */
   letGo(): void {
     this.#mayBeDown = true;
   }
 
-  /** Undefined when nothing of it is left; else what keeps it from that. */
+  /** Uncordons the node and restores the budgets. Returns a wait reason if that fails. */
   async restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
     const name = this.#cordoned;
     if (name === undefined) return undefined;
@@ -179,7 +179,7 @@ export class NodeClearing {
     }
   }
 
-  /** When the step has ended otherwise than by being done. What cannot be taken back now is found in the cluster by the next run. */
+  /** Best-effort cleanup after a step that did not complete. The next run finds whatever cannot be undone now. */
   async restoreAnyway(isOff: boolean): Promise<void> {
     await this.#uncordonAnyway(isOff);
     await this.#commands.end(this.#mayBeDown || isOff);
@@ -193,11 +193,11 @@ export class NodeClearing {
     try {
       while ((await this.restore(isOff, signal)) !== undefined) {
         await sleep(clock, PAUSE_MS, signal);
-        // The server that was asked last may be on the node that has gone.
+        // Find another API server: the last one may have been on the disrupted node.
         await observer.observe({ nodes: [], facts: [], kubernetes: true }, signal);
       }
     } catch {
-      report(`${this.#cordoned} may still be cordoned: the next \`ichor apply\` takes that back`);
+      report(`${this.#cordoned} may still be cordoned: the next \`ichor apply\` uncordons it`);
     } finally {
       deadline.dispose();
     }
@@ -225,12 +225,12 @@ function cordonsText({ kubernetes }: Observation): string {
   return nodes.length === 0 ? '' : `; cordoned by hand: ${nodes.map(({ name }) => name).join(', ')}`;
 }
 
-/** A volume that the config does not declare any more may go. */
+/** Describes a volume that was ready and no longer is, unless the config no longer declares it. */
 function lostVolume(
   before: readonly ObservedVolume[] = [],
   now: readonly ObservedVolume[] | undefined,
 ): string | undefined {
-  if (now === undefined) return before.length === 0 ? undefined : 'its volumes are not told';
+  if (now === undefined) return before.length === 0 ? undefined : 'its volumes could not be read';
   const lost = now.find(
     ({ id, phase }) =>
       phase !== 'ready' && phase !== 'undeclared' && before.some((one) => one.id === id && one.phase === 'ready'),

@@ -1,4 +1,4 @@
-/** When the commands of the gates run for the node of one step. */
+/** Runs the gates' `before` and `after` commands for one step's node. */
 import { IchorError } from '../../../base/errors.ts';
 import { withDeadline } from '../../../base/system.ts';
 import { runAfter, runBefore, type GatedNode } from '../step/gate-commands.ts';
@@ -19,7 +19,7 @@ const LAST_COMMANDS_MS = 30_000;
 export class NodeCommands {
   readonly #parts: CommandParts;
   readonly #begun = new Set<string>();
-  /** The Node that has the record. */
+  /** The name of the Node on which the started commands are recorded. */
   #registeredAs: string | undefined;
   #haveBegun = false;
 
@@ -32,9 +32,7 @@ export class NodeCommands {
     return this.#haveBegun;
   }
 
-  /**
-   * Runs what is due for nodes that were still down when this run made its plan, and are back now. Resolves with the reason when a command fails.
-   */
+  /** Runs overdue `after` commands for nodes that were down at planning time and are back now. Resolves with the reason if a command fails. */
   async finishEarlier(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { disruptions, observer, tools } = this.#parts;
     if (!this.#hasCommands()) return undefined;
@@ -49,7 +47,7 @@ export class NodeCommands {
     return undefined;
   }
 
-  /** Once for a step. Throws when a command fails. */
+  /** Runs the `before` commands, once per step. Throws if one fails. */
   async begin(registeredAs: string, signal: AbortSignal): Promise<void> {
     if (this.#haveBegun || !this.#hasCommands()) return;
     this.#registeredAs = registeredAs;
@@ -58,13 +56,13 @@ export class NodeCommands {
     this.#haveBegun = true;
   }
 
-  /** The node is back. Resolves with the reason when a command fails. */
+  /** Runs the `after` commands once the node is back. Resolves with the reason if one fails. */
   async finish(registeredAs: string, signal: AbortSignal): Promise<string | undefined> {
     if (this.#begun.size === 0) return undefined;
     return runAfter({ ...this.#gated(this.#parts.node, registeredAs, signal), begun: this.#begun });
   }
 
-  /** The step is over. Where the node never went, the commands are undone now; else that waits for its return. */
+  /** Called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#parts;
     if (!mayBeDown && this.#registeredAs !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * Notes in the cluster which settings the file has, once they are applied, and what else was on the nodes then: what is taken out of the file
- * later is known to have been in it, and what somebody makes on a node later is known to be new.
+ * Records in the cluster which applied settings came from the file and which were already on the nodes. Later runs use this to distinguish a
+ * setting deleted from the file from one added on a node.
  */
 import type { Notes } from '../../../store/notes.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
@@ -20,7 +20,7 @@ import { historyOf, isUnasked, readRecord, recordedName } from '../../../observe
 import { noteSentSettings, readSentSettings, sentMark } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 
-/** `begun`: what the file had before may still come to a node, with a config that is stored for its next boot. */
+/** At `begun` the file's former settings stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
 
 export interface RecordParts {
@@ -31,7 +31,7 @@ export interface RecordParts {
   readonly notes?: Notes;
 }
 
-/** An error ends nothing: without the record, what is taken out of the file is listed instead of removed. */
+/** Errors are ignored: without the record, settings deleted from the file are reported instead of removed. */
 export async function recordApplied(parts: RecordParts, observation: Observation, signal: AbortSignal): Promise<void> {
   if (parts.notes !== undefined)
     await noteSentSettings(parts.notes, marksOfFile(parts, observation), parts.stage === 'done');
@@ -52,11 +52,11 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       if (marks === undefined) continue;
       const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
       const left = config.differences.filter(isUnasked);
-      // Settings that the file had before, and the node still has or gets with its next boot. A single `--prune` does not make other settings the
-      // file's.
+      // Keep former file settings that the node still runs or has staged. Running with `--prune` does not mark other settings as coming from
+      // the file.
       const gone = left.filter(({ change }) => change === 'removed');
       const stored = (config.unwantedStored ?? []).filter(hasPlace);
-      // With `--prune` the observation marks no setting as found. The record still does, for those that stay.
+      // With `--prune` the observation sets no `wasFound`, so read that from the record.
       const history = historyOf(seen, before);
       const isKnown = before?.applied.has(recordedName(seen, before)) === true;
       const isSent = (one: { readonly place: string }): boolean => sent.has(sentMark(node, markOfPlace(one)));
@@ -67,7 +67,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const others = left
         .filter((one) => !going.includes(one) && (one.wasFound ?? history(one).wasFound))
         .map(markOfPlace);
-      // Until it runs with its new name, the file may get the old one back.
+      // Record both names until a rename takes effect, since the user may revert it in the file.
       const running = valueOf(facts.identity)?.hostname ?? node;
       const isRenamed = !parts.rendered.has(running) && before?.applied.has(running) === true;
       for (const name of isRenamed ? [node, running] : [node]) {
@@ -83,7 +83,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
   }
 }
 
-/** Of a node without a config, those of the config that it will get. */
+/** The marks of the file's settings for all nodes. An unconfigured node uses the config that it will get. */
 function marksOfFile({ rendered, digest }: RecordParts, { nodes }: Observation): readonly string[] {
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
@@ -96,7 +96,7 @@ function marksOfFile({ rendered, digest }: RecordParts, { nodes }: Observation):
   });
 }
 
-/** The current settings of the file, in the form of the node's config. */
+/** The marks of the file's current settings, in the config format that the node uses. */
 function marksOf(config: ConfigObservation, wanted: WantedConfig, digest: Digest): readonly string[] | undefined {
   const isCompared = (form: string): boolean => digest(canonicalConfig(form)) === config.wantedDigest;
   const form =

@@ -1,6 +1,6 @@
 /**
- * The cluster's Lease during one run. It is taken before the first change, or as soon as the cluster takes writes, and is held until the
- * run ends. Operations and steps never ask for it: this follows from the traits of the steps.
+ * Holds the cluster's Lease from before a run's first change, or from when the cluster accepts writes, until the run ends. Step traits
+ * determine when it is needed; operations and steps do not request it.
  */
 import { BusyError } from '../../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../../base/system.ts';
@@ -54,7 +54,7 @@ export class RunLease {
     this.#parts = parts;
   }
 
-  /** The name of this run, for people. */
+  /** This run's display name. */
   get holder(): string {
     return this.#parts.lock.holder;
   }
@@ -81,7 +81,7 @@ export class RunLease {
     }
   }
 
-  /** Gets every observation of a step, and takes the Lease once a new, repaired or restored cluster takes writes. */
+  /** Called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
     const { clock, lock } = this.#parts;
     if (!this.#isWanted || lock.latest?.kind === 'held' || !takesWrites(observation)) return;
@@ -91,7 +91,7 @@ export class RunLease {
     await this.#retry.attempt;
   }
 
-  /** What the step has to wait for before it acts; undefined if it may act. Rejects like `acquire`. */
+  /** Returns a wait reason, or undefined if the step may act. Rejects like `acquire`. */
   async admit(step: Step, observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     if (!needsLease(step)) return undefined;
     // A computer that was suspended may have lost the Lease, and these steps would harm the next holder's work.
@@ -99,7 +99,7 @@ export class RunLease {
     if (!isCritical && this.#parts.lock.latest?.kind !== 'taken') return undefined;
     const attempt = await this.#take(signal);
     if (attempt.kind === 'taken') return this.#awaitHolder(attempt);
-    // A repair may be what lets the Lease be written again.
+    // A repair proceeds without the Lease, since writing the Lease may depend on the repair.
     if (attempt.kind === 'held' || !isCritical || isRepair(step)) return undefined;
     return `the Kubernetes API, to check that no other run takes nodes down (${attempt.why})`;
   }
@@ -107,7 +107,7 @@ export class RunLease {
   /** Called right before a step acts. */
   async prepareFor(step: Step): Promise<void> {
     const { endsApi, startsEtcd } = traitsOf(step);
-    // The backup brings back the Lease of its time, whose holder is gone.
+    // The restored backup contains a stale Lease, whose holder is gone.
     if (startsEtcd === 'restored') this.#parts.lock.overrideNext();
     if (endsApi === true) await this.release();
   }
@@ -123,10 +123,10 @@ export class RunLease {
     return attempt;
   }
 
-  /** Returns the text of the wait, or throws if waiting is of no use. */
+  /** Returns the wait reason, or throws if waiting is pointless. */
   #awaitHolder(attempt: LeaseAttempt & { readonly kind: 'taken' }): string {
     const { clock, cluster } = this.#parts;
-    // Any program may have written the name.
+    // Sanitise the name, since any program may have written it.
     const holder = visibleText(attempt.holder);
     if (attempt.isAlive)
       throw new BusyError(`${cluster} is being changed by ${holder}`, {

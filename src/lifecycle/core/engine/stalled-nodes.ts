@@ -1,6 +1,6 @@
 /**
- * Notices within a minute that a run waits for a machine that may not come by itself: it is off, there is no way to it, or its clock is wrong.
- * Asks whether to go on waiting, and only says so where there is no terminal to ask.
+ * Detects within a minute that a run is waiting for a machine that is off, has no route, or has a wrong clock. Asks whether to keep waiting,
+ * or just reports it if there is no terminal.
  */
 import { setMaxListeners } from 'node:events';
 import { IchorError, messageOf } from '../../../base/errors.ts';
@@ -12,16 +12,16 @@ import type { Step } from '../step/step.ts';
 import { runSteps, type Emit, type Engine, type StepOutcome } from './engine.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
-/** Gets the reasons as text. False: the run stops. Stops asking when the signal aborts: the machines answer. */
+/** Shows the reasons and resolves with false to stop the run. The signal cancels the prompt once the machines answer. */
 export type AskToWait = (reasons: string, signal: AbortSignal) => Promise<boolean>;
 
 export interface WatchedOutcomes {
   readonly outcomes: readonly StepOutcome[];
-  /** Why the run is to stop, where the person does not want to wait. */
+  /** The error that stops the run if the user declines to wait. */
   readonly refusal?: IchorError;
 }
 
-/** Like `runSteps`, and ends all steps when the person does not want to wait. */
+/** Like `runSteps`, but aborts all steps if the user declines to wait. */
 export async function runStepsWatched(
   engine: Engine,
   steps: readonly Step[],
@@ -29,7 +29,7 @@ export async function runStepsWatched(
   signal: AbortSignal,
 ): Promise<WatchedOutcomes> {
   const stop = new AbortController();
-  // Every open call of every node listens to it.
+  // Every pending call to every node listens to this signal.
   setMaxListeners(0, stop.signal);
   const onParent = (): void => stop.abort(signal.reason);
   if (signal.aborted) onParent();
@@ -65,7 +65,7 @@ interface WatchParts {
 interface Obstacle {
   readonly why: string;
   readonly hint: string;
-  /** Also a machine that this run has met before does not come back with it. */
+  /** True if the obstacle is reported even for a machine that this run has reached before. */
   readonly isLasting: boolean;
   readonly patienceMs: number;
 }
@@ -76,7 +76,7 @@ interface Stall {
   readonly isTold: boolean;
 }
 
-/** With the look that comes before the plan, this is less than a minute. A time server may still set a clock right. */
+/** Gives a time server a chance to correct the clock. Including the initial observation, the wait stays under a minute. */
 const PATIENCE_MS = 30_000;
 /** A VPN may be down for a moment. */
 const BARRIER_PATIENCE_MS = 10_000;
@@ -85,7 +85,7 @@ const LOOK_MS = 5_000;
 class StalledNodes {
   readonly #parts: WatchParts;
   readonly #stalls = new Map<string, Stall>();
-  /** Since when each node that was never met is waited for. */
+  /** When the wait began for each node that has not been reached yet. */
   readonly #sought = new Map<string, { readonly since: number; readonly startMs: number }>();
   #question: { readonly nodes: readonly string[]; readonly stop: AbortController } | undefined;
   #cancel: () => void;
@@ -95,7 +95,7 @@ class StalledNodes {
     this.#cancel = parts.clock.setTimer(LOOK_MS, () => this.#look());
   }
 
-  /** Passes events on and learns from them. */
+  /** Forwards events, and uses them to track which nodes are reachable. */
   readonly emit: Emit = (body, about = {}) => {
     this.#parts.emit(body, about);
     if (body.kind === 'observed') for (const { node, reached } of body.nodes) this.#note(node, reached);
@@ -174,7 +174,7 @@ class StalledNodes {
   }
 }
 
-/** One for all machines with the same trouble. */
+/** Groups machines with the same problem into one reason. */
 function reasonsOf(due: readonly (readonly [string, Stall])[]): readonly Pick<Obstacle, 'why' | 'hint'>[] {
   const groups = new Map<string, { readonly names: string[]; readonly obstacle: Obstacle }>();
   for (const [node, { obstacle }] of due) {
@@ -201,7 +201,7 @@ function obstacleOf(reached: Reached): Obstacle | undefined {
       patienceMs: BARRIER_PATIENCE_MS,
     };
   if (why === CLOCKS_APART && hint !== undefined) return { why, hint, isLasting: true, patienceMs: PATIENCE_MS };
-  // It is up and its port is closed: it starts or installs.
+  // A machine that is up with its port closed is starting or installing.
   if (last?.isUp === true) return undefined;
   return {
     why: hint === undefined ? 'nothing answers at its address' : why,

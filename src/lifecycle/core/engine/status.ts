@@ -14,15 +14,15 @@ import { verifyHealth, type VerifyParts, type Verified } from './wait-until-heal
 import { wasKilledOn } from '../../../observe/facts/holder.ts';
 
 export interface StatusParts extends ObserveParts, Pick<VerifyParts, 'images'> {
-  /** Finds which API server answers at an address; absent where load balancers are not checked. */
+  /** Finds which API server answers at an address; absent if load balancers are not checked. */
   readonly lookAtServer?: LookAtServer;
   readonly owner: LockOwner;
   readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
 }
 
-/** A caller that observes again and again has its own, cached, ways to the run and the upkeep. */
+/** A polling caller can supply cached versions of `findRun` and `readUpkeep`. */
 export interface StatusOptions extends Partial<Pick<AssessParts, 'findRun' | 'readUpkeep'>> {
-  /** True for a single verdict: a fault that may pass is observed again for some seconds. */
+  /** Recheck transient faults for a few seconds. Meant for one-off status checks. */
   readonly isPatient?: boolean;
 }
 
@@ -53,7 +53,7 @@ export class StatusReader {
     return assess({ ...this.#readers(signal), read, findRun, ...own }, patience, signal);
   }
 
-  /** All steps have ended, so the run itself no longer explains a fault. */
+  /** Assesses the cluster after all steps have ended, when the run itself no longer explains a fault. */
   afterRun(known: Planned, patience: Patience, signal: AbortSignal): Promise<Assessment> {
     const request = { nodes: this.#parts.cluster.nodes.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true };
     const read = async (): Promise<Planned> => ({

@@ -1,10 +1,10 @@
-/** Watches whether a step that is done stays done for as long as its judgement asks. */
+/** Checks that a step stays done for the stabilisation period that its judgement specifies. */
 import type { Judgement } from '../step/step-kind.ts';
 
 export class SteadinessWatch {
   #since: { readonly mark: string; readonly at: number } | undefined;
 
-  /** What is still waited for; undefined when the judgement counts as it is. */
+  /** Returns a wait reason until the stabilisation period is over. */
   whyNotYet(judgement: Judgement, now: number): string | undefined {
     const steady = judgement.kind === 'done' ? judgement.steady : undefined;
     if (steady === undefined) {

@@ -1,11 +1,11 @@
-/** What a step looks at, and how often. */
+/** Decides which facts a step polls, and how often. */
 import type { FactName } from '../../../observe/facts/observation.ts';
 import type { ObserveRequest } from '../../../observe/observer/observer.ts';
 import type { StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 
-/** A step on one node asks the other control planes every second or two, and only needs to know that they are well. */
+/** A step polls the other control planes every second or two, so it reads only these health facts from them. */
 const HEALTH: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
 
 export function requestOf(engine: Engine, kind: StepDefinition, step: Step): ObserveRequest {
@@ -20,29 +20,29 @@ export function requestOf(engine: Engine, kind: StepDefinition, step: Step): Obs
   };
 }
 
-/** Where streams report all that is waited for, a look only finds the changes that they may have lost. */
+/** The longest poll interval. If watch streams cover everything, polling only catches lost events. */
 const LONGEST_PAUSE_MS = 5_000;
-/** A node that goes for a new image or a wiped disk is away for minutes, and all control planes are asked at each look. */
+/** A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll. */
 const AWAY_PAUSE_MS = 1_500;
-/** No stream tells of etcd's members, but a promoted learner turns healthy, which is told. */
+/** etcd membership has no watch stream, but a promoted learner causes a health event. */
 const ETCD_PAUSE_MS = 2_000;
-/** No stream tells of Kubernetes' view, but a node tells when it sees its own Node Ready. */
+/** Kubernetes state has no watch stream here, but a node emits an event when its own Node becomes Ready. */
 const KUBERNETES_PAUSE_MS = 1_000;
 
 export interface Pace {
-  /** Since a look last saw a change. */
+  /** The time since a poll last found a change. */
   readonly quietMs: number;
-  /** How long the last look took. */
+  /** How long the last poll took. */
   readonly lookMs: number;
-  /** Streams of all its nodes are open, and end the pause at their first sign. */
+  /** True if all the step's nodes have open watch streams, whose first event ends the pause. */
   readonly isFollowed: boolean;
-  /** No stream tells when an action's turn comes. */
+  /** True if the step is waiting for its turn to act, which no stream reports. */
   readonly mayAct: boolean;
 }
 
 /**
- * Quick after a change, since one seldom comes alone, then a tenth of the time for which nothing has happened. Never more time looking than not:
- * a hundred waiting nodes must not keep themselves and this machine busy with being asked.
+ * The poll interval: short after a change, then a tenth of the quiet time. It also grows with the poll's duration, so that polling a hundred
+ * nodes does not overload them or this computer.
  */
 export function pauseMs(kind: StepDefinition, { quietMs, lookMs, isFollowed, mayAct }: Pace): number {
   const pauses = [

@@ -1,4 +1,4 @@
-/** Tells a run's listeners how far one step is. */
+/** Reports one step's progress to the run's listeners. */
 import type { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
 import type { ActionOutcome } from '../step/step-context.ts';
@@ -11,14 +11,14 @@ import type { EventBody } from './event.ts';
 import type { WaitCause } from './wait-cause.ts';
 import { singleLine } from '../../../base/single-line.ts';
 
-/** A wait is announced again so often, for those who began to watch later. */
+/** The interval at which a wait is reported again, for listeners that attach late. */
 const ANNOUNCE_MS = 10_000;
-/** After two minutes less often: a long wait would fill a log with hundreds of equal lines. */
+/** After two minutes a wait is reported less often, to avoid hundreds of identical log lines. */
 const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
 
-/** A text that comes back within this time is no news: a service in a crash loop is in two states by turns. */
+/** A wait reason that recurs within this time does not count as new, since a crash loop alternates between two states. */
 const FLAP_MS = 60_000;
-/** Of every wait for other steps. */
+/** The prefix of every wait reason that means queueing behind other steps. */
 const QUEUE = 'its turn';
 
 export class StepReport {
@@ -28,12 +28,12 @@ export class StepReport {
   #isAnnounced = false;
   #advice: string | undefined;
   #hint: string | undefined;
-  /** What a person was asked to do, until the node shows that they have begun. */
+  /** The manual task that the user was given; cleared when the node goes down or reboots. */
   #asked: { readonly instruction: string; readonly before: Observation } | undefined;
   #wait: { readonly what: string; readonly since: number } | undefined;
-  /** The clock that people see: it runs on when the text changes, and starts again when the step's turn has come. */
+  /** The displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the queue. */
   #shown: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
-  /** When each text was last true. */
+  /** When each wait reason last applied. */
   readonly #texts = new Map<string, number>();
 
   constructor(engine: Engine, step: Step, kind: StepDefinition) {
@@ -67,7 +67,7 @@ export class StepReport {
     if (node?.reached.kind !== 'secure' || hasRebooted(node, this.#asked?.before)) this.#asked = undefined;
   }
 
-  /** `cause`: what the node says is wrong. It is reported once with its hint, since a log leaves most waits out. */
+  /** `cause` is the problem that the node reports. It is also emitted once as a warning with its hint, since logs omit most waits. */
   wait(condition: string, cause?: WaitCause): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
@@ -99,7 +99,7 @@ export class StepReport {
     return `${cause.kind === 'crash' ? this.#step.waitingFor : condition} (${cause.message})`;
   }
 
-  /** Once, for a node that is away for longer than expected: a person can do something long before the deadline. */
+  /** Shows a hint once for an overdue node, so that the user can act well before the deadline. */
   advise(hint: string | undefined): void {
     if (hint === undefined || hint === this.#advice) return;
     this.#advice = hint;

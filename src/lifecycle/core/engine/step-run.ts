@@ -1,7 +1,4 @@
-/**
- * One step from its first observation to its outcome: look, judge, act if need be and allowed, look again. The only loop in which
- * anything waits.
- */
+/** Runs one step to its outcome: observe, judge, act if needed and allowed, and repeat. All waiting for a step happens in this loop. */
 import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../../base/errors.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
@@ -40,10 +37,10 @@ export interface StepRunParts {
 
 /** A node gets this long to show the effect of a call. */
 const SETTLE_MS = 5_000;
-/** A member whose answer was lost or late counts as down. It is asked again for so long before the step is refused. */
+/** How long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
 const QUORUM_PATIENCE_MS = 20_000;
 const HEAD_START_PAUSE_MS = 50;
-/** A node that is away for less is not late, however short the estimate of its step. */
+/** The minimum downtime before a node counts as overdue, however short the step's estimate. */
 const LEAST_LATE_MS = 3 * 60_000;
 
 /** The condition that the step waits for while it is not done. */
@@ -52,19 +49,19 @@ interface Wait {
   readonly hint?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
-  /** For other steps of this run: the time does not count for this step's deadline. */
+  /** True while the step waits for other steps, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }
 
 type Turn =
   | { readonly kind: 'end'; readonly outcome: StepOutcome }
   | { readonly kind: 'wait'; readonly wait: Wait }
-  /** It could act if as many others were not at it. */
+  /** The step is ready to act, but the concurrency limit is reached. */
   | { readonly kind: 'queue' };
 
 export class StepRun {
   readonly #parts: StepRunParts;
-  /** Time that was spent in a queue does not count. */
+  /** The start time, shifted to exclude time spent in a queue. */
   #startedAt: number;
   /** Before this time, an observation does not prove that the last call had no effect. */
   #settledAt = 0;
@@ -80,14 +77,14 @@ export class StepRun {
   readonly #causes: WaitCauses;
   /** When something was last seen to change. */
   #changedAt: number;
-  /** Since when etcd has seemed to need the node. */
+  /** When the quorum check began to fail. */
   #inDoubtSince: number | undefined;
   readonly #clearing: NodeClearing;
-  /** Its action has prepared all, and a gate was closed: only the gates are asked until they open. */
+  /** True if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
   /** The last observation. */
   #latest: Observation | undefined;
-  /** Held from the look on that precedes an action, so that what was seen is not old when its turn comes. */
+  /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
   #leavePlace: Leave | undefined;
 
   constructor(parts: StepRunParts) {
@@ -151,7 +148,7 @@ export class StepRun {
     }
   }
 
-  /** A worker does not even look at its machine before: a hundred of them would keep the control planes from beginning. */
+  /** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
   async #letControlPlanesBegin(signal: AbortSignal): Promise<void> {
     const { engine, headStart, kind, role } = this.#parts;
     while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
@@ -169,7 +166,7 @@ export class StepRun {
     }
   }
 
-  /** Until there is a place, which is then kept for one look and what follows from it. */
+  /** Waits for an action slot, which is held for one observation and the resulting action. */
   async #queue(signal: AbortSignal): Promise<void> {
     const { actions, engine } = this.#parts;
     this.#report.wait('its turn');
@@ -207,14 +204,14 @@ export class StepRun {
           outcome: this.#report.fail(errorOf(judgement.code, this.#failureText(judgement), judgement.hint)),
         };
       case 'pending': {
-        // A step that waits for its turn has not begun: its title would read as if it had gone ahead.
+        // Do not announce a step that is waiting for its turn: it would seem to have started.
         if (judgement.isDue !== true || !takesTurns(step, observation)) this.#report.start();
         const accepted = this.#accepted;
         this.#isDue = judgement.isDue === true;
-        // A person has done what was asked: the step may have a further call.
+        // The user has done the manual task, so the step may make another call.
         if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
         const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
-        // After a repeated call, or when the node is away since a call, report what was seen.
+        // After a repeated call, or if the node went down after a call, report the judgement's wait reason.
         const isGone =
           turn?.kind === 'wait' && this.#before !== undefined && this.#before !== observation && this.#isAway();
         if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#accepted)) return turn;
@@ -225,7 +222,7 @@ export class StepRun {
     }
   }
 
-  /** To the next plan. */
+  /** Defers the step to the next plan. */
   #leave(why: string): Turn {
     this.#report.emit({ kind: 'step-replanned', why });
     return { kind: 'end', outcome: { kind: 'replanned', step: this.#parts.step } };
@@ -251,8 +248,8 @@ export class StepRun {
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
     if (clearance.kind === 'wait') return { kind: 'wait', wait: waitOf(clearance.waitingFor) };
-    if (this.#isLate(observation)) return this.#leave('its maintenance window is too short for it by now');
-    // From here to `begin` nothing is awaited: two steps that look at once must not both find room.
+    if (this.#isLate(observation)) return this.#leave('too little of its maintenance window is left');
+    // No await between here and `begin`, or two concurrent steps could both pass the limit check.
     const limit = this.#limitOf(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
     this.#leavePlace ??= this.#parts.actions.tryEnter();
@@ -263,7 +260,10 @@ export class StepRun {
     return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
   }
 
-  /** A refusal needs no further look, unless it may come from the old Node of a renamed machine. */
+  /**
+   * Checks the Lease and observes the node's peers. Skipped if an invariant already fails, unless a renamed machine's old Node may be the
+   * cause.
+   */
   async #lookAround(observation: Observation, signal: AbortSignal): Promise<Clearance> {
     const { engine, step } = this.#parts;
     const isTurn = takesTurns(step, observation);
@@ -274,7 +274,7 @@ export class StepRun {
     return isTurn ? lookBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
   }
 
-  /** The action may have prepared for minutes, and a drain takes minutes too: the others are looked at before and after it. */
+  /** Checks the other nodes both before and after the drain, since the preparation and the drain can each take minutes. */
   async #clearNode(observation: Observation, signal: AbortSignal, whenEmpty?: () => Promise<void>): Promise<Clearing> {
     const whyNotNow = async (): Promise<string | undefined> => {
       const clearance = await this.#lookAround(observation, signal);
@@ -297,7 +297,7 @@ export class StepRun {
     return why;
   }
 
-  /** Undefined when the step may act now. Throws for what no waiting changes. */
+  /** Returns undefined if the step may act now. Throws if a violation is permanent. */
   #limitOf(observation: Observation): Wait | undefined {
     const violations = this.#violations(observation);
     const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
@@ -324,7 +324,7 @@ export class StepRun {
     });
   }
 
-  /** Makes the call and says in words what came of it. */
+  /** Runs the action and returns the next wait reason. */
   async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
     const { engine, step } = this.#parts;
     const closed = this.#isAtGate ? await this.#askGates(observation, signal) : undefined;
@@ -385,7 +385,7 @@ export class StepRun {
     return observation;
   }
 
-  /** Until something is heard of what is waited for, or it is time to look again. */
+  /** Sleeps until a change event arrives or the next poll is due. */
   #rest(lookMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
     const { engine, kind, step } = this.#parts;
     const news = engine.observer.follow?.(namesInScope(engine, kind, step));
@@ -407,13 +407,13 @@ export class StepRun {
   }
 }
 
-/** Its pods start again and pull their images where these are gone; storage copies what it has missed. */
+/** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
 const AS_BEFORE = {
-  hint: 'The node itself is back. No other node is taken down before this is as it was: `kubectl get pods -A` shows what is missing.',
+  hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,
 };
 
-/** The call may have arrived although no answer came back. `interrupted`: another step's look has closed the session of a silent node. */
+/** True if the call may have arrived without a response. `interrupted` occurs when another step's poll closes a silent node's session. */
 function isLostReply(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }

@@ -1,4 +1,4 @@
-/** Why a step waits for long, in the words of the nodes that it waits for. A look shows the effects; only the node states the cause. */
+/** Explains a long wait by asking the nodes for their problems, since an observation shows only symptoms. */
 import { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
 import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
@@ -14,15 +14,15 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 export interface WaitCause extends Pick<NodeProblem, 'kind' | 'message' | 'hint'> {
-  /** True if no waiting ends it: a component that the step needs refuses its settings. */
+  /** True if the failure is permanent: a component that the step needs rejects its settings. */
   readonly isFinal: boolean;
 }
 
 type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'rendered'>;
 
-/** A wait that is so long is looked into, and again after as long. */
+/** The interval at which a waiting step asks its nodes for a cause. */
 const ASK_MS = 15_000;
-/** A pod in a crash loop runs for a while each time: a cause is dropped only when it was missing so often in a row. */
+/** A cause is dropped after this many consecutive misses, since a crash-looping pod runs for a while each time. */
 const MISSES = 2;
 
 export class WaitCauses {
@@ -47,14 +47,14 @@ export class WaitCauses {
     this.#askedAt = monotonic(tools.clock);
   }
 
-  /** What a node has said before the step's call is out of date. */
+  /** Discards the cause, which the step's call has made stale. */
   noteCall(): void {
     this.#hasRestarted = this.#restartsAtOnce;
     this.#cause = undefined;
     this.#askedAt = monotonic(this.#tools.clock);
   }
 
-  /** Asks only nodes that were just seen to run their config. What one has said before it went is out of date. */
+  /** Queries only nodes that were just observed as configured. The cause is discarded if none of them answers. */
   async current(seen: Observation | undefined, signal: AbortSignal): Promise<WaitCause | undefined> {
     const nodes = this.#nodes.filter((name) => seen && nodeIn(seen, name)?.reached.kind === 'secure');
     if (nodes.length === 0) this.#cause = undefined;
@@ -63,7 +63,7 @@ export class WaitCauses {
     this.#askedAt = now;
     const causes = await Promise.all(nodes.map((name) => this.#causeOn(name, signal)));
     const first = causes.find(Boolean);
-    // Any one control plane can end a step of the whole cluster.
+    // One working control plane is enough for a cluster-wide step, so the cause is final only if it is final on all.
     const found = first && {
       ...first,
       isFinal: causes.filter((cause) => cause?.isFinal).length === this.#nodes.length,
@@ -105,7 +105,7 @@ export class WaitCauses {
     // Another step may be about to correct the setting, unless the file has it too.
     const wanted = this.#tools.rendered.get(node.name)?.config ?? '';
     if (!this.#hasRestarted) return refusing.find((problem) => isRefusedIn([running, wanted], problem));
-    // Talos starts the kubelet anew with each config, so its crash is current also where it names no argument.
+    // Talos restarts the kubelet with each config, so its crash is current even if the error names no flag.
     return refusing.find(
       (problem) =>
         isRefusedIn([running], problem) || (problem.service === 'kubelet' && problem.refused?.flag === undefined),

@@ -1,17 +1,17 @@
-/** A pause between two looks that ends early when something is heard. */
+/** A pause between two polls that ends early on a change event. */
 import type { Clock } from '../../../base/system.ts';
 import type { News } from '../../../observe/observer/observer.ts';
 
 export interface Rest {
   readonly pauseMs: number;
-  /** From a sign to the next look: changes seldom come alone. */
+  /** Debounce delay after a change event. */
   readonly gatherMs?: number;
   readonly news: News | undefined;
 }
 
 const GATHER_MS = 200;
 
-/** Resolves after the pause, or shortly after the first sign; rejects with the signal's reason when aborted first. */
+/** Resolves after the pause, or shortly after the first event. Rejects with the signal's reason if aborted. */
 export function restUntilNews(clock: Clock, rest: Rest, signal: AbortSignal): Promise<void> {
   const { pauseMs, gatherMs = GATHER_MS, news } = rest;
   return new Promise((resolve, reject) => {

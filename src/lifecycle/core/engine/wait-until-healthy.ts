@@ -1,4 +1,4 @@
-/** The end of every run: the health conditions of the whole cluster, looked at until they hold or time is up. */
+/** Polls the cluster's health conditions at the end of a run, until they hold or time is up. */
 import { checkHealth, isFinal } from '../../../health/health.ts';
 import type { HealthInput, HealthNode } from '../../../health/check.ts';
 import type { Condition } from '../../../health/condition.ts';
@@ -26,7 +26,7 @@ export interface VerifyParts {
   readonly readBalancer: NonNullable<HealthInput['readBalancer']>;
 }
 
-/** Zero: look once and report. */
+/** With a `patienceMs` of zero, the conditions are checked once. */
 export interface VerifyRequest {
   readonly patienceMs: number;
   /** Called for each condition whose state or message is new. */
@@ -35,13 +35,13 @@ export interface VerifyRequest {
 
 export interface Verified {
   readonly conditions: readonly Condition[];
-  /** The sessions of the last check. They remember their answers. */
+  /** The sessions of the last check, with their cached responses. */
   readonly input: HealthInput;
   readonly hasWaited: boolean;
 }
 
 const PAUSE_MS = 1_000;
-/** Parts are ready when the boot is over, or an operator has to act: only links of overlay networks come a little later. */
+/** Node components get only a short wait: after the boot they are ready or need an operator, except for overlay network links. */
 const PARTS_PATIENCE_MS = 60_000;
 const PARTS_PAUSE_MS = 5_000;
 

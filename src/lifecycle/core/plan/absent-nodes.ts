@@ -1,6 +1,6 @@
 /**
- * Nodes that serve nothing at present, or are about to stop, for any reason. etcd and Kubernetes notice late: a control plane that drains
- * is a healthy voter with a Ready Node, and a node that reboots is called Ready for 40 s (node-monitor-grace-period).
+ * Finds nodes that are unavailable or about to be. etcd and Kubernetes notice late: a draining control plane is still a healthy voter with a
+ * Ready Node, and a rebooting node stays Ready for 40 s (node-monitor-grace-period).
  */
 import { controlPlanes } from '../../../spec/model.ts';
 import { deadUnnamedNodes, isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -21,7 +21,7 @@ export interface AbsentNode {
   readonly hint?: string;
 }
 
-/** All but `spared`; a node that was not looked at counts as there. */
+/** The unavailable control planes other than `spared`. An unobserved node counts as available. */
 export function absentPlanes(cluster: Fleet, observation: Observation, spared: string): readonly AbsentNode[] {
   return controlPlanes(cluster).flatMap(({ name }) => {
     const absent =
@@ -30,7 +30,7 @@ export function absentPlanes(cluster: Fleet, observation: Observation, spared: s
   });
 }
 
-/** A control plane without these does not work. */
+/** The services that a control plane cannot work without. */
 const SERVICES = ['etcd', 'kubelet', 'cri'];
 
 function absentPlane(name: string, observation: Observation): Omit<AbsentNode, 'name'> | undefined {
@@ -49,7 +49,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       why: `${broken.id} on ${name} is ${broken.state === 'Running' ? 'not healthy' : broken.state}`,
       hint: `\`ichor services ${shellWord(name)} ${shellWord(broken.id)}\` says why.`,
     };
-  // An earlier run, or a person, may have changed its config a moment ago.
+  // The API server may still be restarting after a config change by an earlier run or a user.
   const late = seen === undefined ? [] : lateParts(seen);
   const server = late.find(({ part }) => part === 'kube-apiserver');
   if (server !== undefined)
@@ -67,14 +67,14 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
     : undefined;
 }
 
-/** A drain takes minutes. Some cordon a control plane for good, to keep pods off it. */
+/** A cordon older than this is not a drain: some users cordon a control plane permanently to keep pods off it. */
 const DRAIN_MS = 30 * 60_000;
 
 function isBeingDrained({ schedulable, cordonedAt }: KubernetesNodeObservation, now: number): boolean {
   return !schedulable && (cordonedAt === undefined || now - cordonedAt < DRAIN_MS);
 }
 
-/** Names of the registered ones, all but `spared`. */
+/** The names of registered but unavailable workers, other than `spared`. */
 export function absentWorkers(cluster: Fleet, observation: Observation, spared: string): readonly string[] {
   const named = cluster.nodes
     .filter(
@@ -88,14 +88,14 @@ export function absentWorkers(cluster: Fleet, observation: Observation, spared: 
   return [...named, ...deadUnnamedNodes(cluster, observation)];
 }
 
-/** It has never joined, and is to get the address of a node that is still there: the Node at that address is not its own. */
+/** True for a new node that will take over an existing node's address, so that the Node at that address is not its own. */
 function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): boolean {
   if (nodeIn(observation, name)?.reached.kind === 'secure') return false;
   const found = registeredNode(name, observation)?.name;
   return found !== undefined && found !== name && nodes.some((other) => other.name === found);
 }
 
-/** For a run that waits for a node that is away. */
+/** The hint shown while a run waits for an unavailable node. */
 export function awayHint(name: string): string {
   return `Bring ${name} back. If it is gone for good, take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
 }
@@ -107,7 +107,7 @@ export function isAbsentWorker(name: string, observation: Observation): boolean 
   if (seen === undefined) return false;
   if (seen.reached.kind !== 'secure') return true;
   const stage = valueOf(seen.facts.stage)?.stage;
-  // An earlier run, or a person, may have restarted it a moment ago.
+  // The kubelet may just have been restarted by an earlier run or a user.
   const kubelet = valueOf(seen.facts.services)?.find(({ id }) => id === 'kubelet');
   return (stage !== undefined && stage !== 'running') || (kubelet !== undefined && kubelet.health !== 'healthy');
 }

@@ -1,4 +1,4 @@
-/** What every command says about an outdated bundle, an unfinished rotation and stray CAs. */
+/** Shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
@@ -9,13 +9,13 @@ import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts
 
 type HintedFinding = Finding & { readonly hint: string };
 
-/** Undefined unless a secret is outdated. It advises no reset: the nodes may hold the only copy of the current secrets. */
+/** Returns a finding if a secret is outdated. The hint never suggests a reset, since the nodes may hold the only copy of the current secrets. */
 export function outdatedBundle(bundle: BundleState | undefined): HintedFinding | undefined {
   const outdated = outdatedSecrets(bundle);
   if (bundle === undefined || outdated.length === 0) return undefined;
   const nodes = [...new Set(outdated.flatMap(({ differsOn }) => differsOn))];
   const titles = outdated.map(({ name }) => SECRET_TITLES[name]).join(', ');
-  // Without the Talos CA nothing can be read that would tell a rotated cluster from another one.
+  // Without the right Talos CA, a rotated cluster is indistinguishable from a different cluster.
   const isLockedOut = isOutdated(bundle, 'talos-ca');
   const hints = [
     'If the secrets were rotated, pull the current bundle.',
@@ -34,7 +34,7 @@ export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' |
   return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
 }
 
-/** For a rotation that meets a node with neither the old nor the new Talos CA. */
+/** The message for a node that has neither the old nor the new Talos CA during a rotation. */
 export function refusesBundle(
   node: string,
   { address }: { readonly address: string },

@@ -1,21 +1,21 @@
 /**
- * The order in which a plan disrupts nodes: control planes first and one after another, then workers, as many at once as the limits allow,
- * each when those before it are back. Kinds of steps that disrupt a node rely on this and need not order them.
+ * Orders a plan's disruptions: control planes one at a time, then workers in parallel up to the limit, each after its predecessors have
+ * recovered. Individual step kinds need not order their own disruptions.
  */
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { waveOf } from '../../../observe/facts/waves.ts';
 import type { Step } from '../step/step.ts';
 
 export interface DisruptionOrder {
-  /** Which steps take a node away. */
+  /** True for a step that makes its node unavailable. */
   readonly isDisruptive: (step: Step) => boolean;
-  /** In the order in which they have their turns. */
+  /** The nodes, in disruption order. */
   readonly nodes: readonly NodeSpec[];
-  /** Groups of nodes go one after another, by this number. */
+  /** Returns a node's group number. Groups are disrupted one after another. */
   readonly groupOf: (node: string) => number;
 }
 
-/** The steps with the waits that keep the order, and after those that they wait for. */
+/** Adds the dependencies that enforce the disruption order, and sorts the steps topologically. */
 export function orderDisruptions(
   steps: readonly Step[],
   cluster: Cluster,
@@ -26,7 +26,7 @@ export function orderDisruptions(
   const { canary } = cluster.limits;
   const first = visits.filter(({ node }) => node === canary);
   const waits = new Map<string, readonly string[]>();
-  // A node that an earlier run has changed, and that is away or not Ready since then, has no visit.
+  // Also wait for nodes that an earlier run changed and left unready, although they have no disruptive step now.
   const unready = steps.filter(({ kind, node }) => kind === 'node-ready' && !visits.some((one) => one.node === node));
   for (const visit of visits.filter(({ node }) => node !== canary)) {
     const isEarlier = ({ node = '' }: Step): boolean =>
@@ -51,7 +51,7 @@ export function orderDisruptions(
 }
 
 interface GroupLimits {
-  /** The group before, which is back when this one begins. */
+  /** The previous group, which must recover before this one begins. */
   readonly before: readonly Visit[];
   readonly limit: number;
 }
@@ -66,13 +66,13 @@ function orderGroup(
   for (const [index, visit] of planes.entries())
     begin(visit, index === 0 ? before : planes.slice(index - 1, index), waits);
   for (const [index, visit] of workers.entries()) {
-    // Workers that must be back by now; these have waited for the earlier ones themselves.
+    // The workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
     begin(visit, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
   }
 }
 
-/** Pairs of disruptive steps on two control planes that neither waits for the other. */
+/** Finds pairs of disruptive steps on different control planes that could run concurrently. */
 export function unorderedPlanes(
   steps: readonly Step[],
   disruptive: readonly Step[],
@@ -115,7 +115,7 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
 interface Visit {
   readonly node: string;
   readonly role: 'controlplane' | 'worker';
-  /** In an order in which they may run. */
+  /** The node's disruptive steps, in dependency order. */
   readonly disruptive: readonly Step[];
   readonly until: readonly string[];
 }
@@ -144,7 +144,7 @@ function visitsOf(
   });
 }
 
-/** A node is disrupted for one step after the other. */
+/** Makes a node's disruptive steps run one after another. */
 function chain({ disruptive }: Visit, waits: Map<string, readonly string[]>): void {
   for (const [index, step] of disruptive.entries()) {
     const before = disruptive[index - 1];
@@ -162,7 +162,7 @@ function begin(
   waits.set(first.id, [...(waits.get(first.id) ?? []), ...after.flatMap((visit) => visit.until)]);
 }
 
-/** In their order, but each after those that it waits for. */
+/** Sorts steps topologically, keeping the given order as far as possible. */
 function inOrder(steps: readonly Step[]): readonly Step[] {
   const ids = new Set(steps.map((step) => step.id));
   const placed = new Set<string>();
@@ -177,7 +177,7 @@ function inOrder(steps: readonly Step[]): readonly Step[] {
         placed.add(step.id);
       } else later.push(step);
     }
-    // Steps that wait for each other: their order is kept, and the engine reports them.
+    // The remaining steps form a cycle. Keep their order; the engine reports them.
     if (later.length === left.length) return [...sorted, ...later];
     left = later;
   }

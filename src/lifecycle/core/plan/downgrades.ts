@@ -1,4 +1,4 @@
-/** A file that is behind the cluster is most often an old copy. What it would take back is called a downgrade, and needs a consent for each node. */
+/** Requires consent for each node that would be downgraded, since a file that is behind the cluster is usually an old copy. */
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { confirmText, wordOf, type Consent } from '../consent/consent.ts';
@@ -15,7 +15,7 @@ export function downgradeConsents(step: Step): readonly Consent[] {
   return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: catchUp(goesBack) }];
 }
 
-/** One for each way back. */
+/** Returns one finding per distinct downgrade. */
 export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
   const ways = new Map<string, { readonly way: WayBack; readonly consents: Consent[] }>();
   for (const step of steps) {

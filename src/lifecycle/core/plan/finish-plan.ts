@@ -1,4 +1,4 @@
-/** From a draft to a plan. */
+/** Turns a draft into a plan. */
 import { isAccepted, markAccepted } from '../../../spec/accept.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
@@ -25,14 +25,14 @@ export function planOf({ input, steps, differences, findings, consents }: Draft,
   };
 }
 
-/** Whether two plans were made from the same spec and secrets. */
+/** A digest that is equal for plans made from the same spec and secrets. */
 function specDigest(input: Pick<PlanInput, 'cluster' | 'rendered' | 'digest'>): string {
   return input.digest(
     canonicalJson(input.cluster.nodes.map((node) => [node.name, lastingConfig(input.rendered.get(node.name))])),
   );
 }
 
-/** New short-lived secrets in the next run do not make a different spec. */
+/** Masks short-lived secrets, so that regenerating them does not change the digest. */
 function lastingConfig(wanted: WantedConfig | undefined): string {
   let config = wanted?.config ?? '';
   for (const value of wanted?.ephemeral ?? []) config = config.replaceAll(value, '<ephemeral>');

@@ -1,6 +1,6 @@
 /**
- * Which steps of a plan wait for a maintenance window: those that take a node away or restart a service that others use, and what comes after them.
- * All others disturb nobody and run at any time.
+ * Holds steps until a maintenance window if they take a node down, restart a shared service, or depend on such a step. All other steps run at
+ * any time.
  */
 import type { Cluster } from '../../../spec/model.ts';
 import { criticalPathMs } from '../step/estimates.ts';
@@ -18,7 +18,7 @@ export interface WindowInput {
   readonly observation: Observation;
   readonly confirmed?: Confirmed;
   readonly now: number;
-  /** Nodes whose disruption an interrupted run has begun in a window. It is finished at any time. */
+  /** Nodes whose disruption an interrupted run began in a window, and which may be finished outside it. */
   readonly begun?: ReadonlySet<string>;
 }
 
@@ -30,12 +30,12 @@ export function lookAtWindow(step: Step, { cluster, observation, confirmed, now,
   return lookAtWindows(windowsOf(cluster, step.node), now, step.estimateMs);
 }
 
-/** They leave the steps and are listed beside them. */
+/** Moves the steps that must wait for a window from `steps` to `held`. */
 export function holdSteps(plan: Plan, input: WindowInput): Plan {
   return hold(plan, input.cluster, (step) => lookAtWindow(step, input));
 }
 
-/** With nobody watching, changes of the pod network and the storage wait for the cluster's window too. */
+/** In unattended runs, changes to the pod network and storage also wait for the cluster's window. */
 export function holdDisruptions(
   plan: Plan,
   { cluster, observation }: Pick<WindowInput, 'cluster' | 'observation'>,
@@ -65,7 +65,7 @@ function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step
   return { ...plan, steps, held: [...(plan.held ?? []), ...all], estimateMs: criticalPathMs(steps) };
 }
 
-/** Images for an upgrade that does not come yet might be gone again by then, so they are not pulled either. */
+/** Removes postponed steps and their image pulls, since the images might be deleted again before the upgrade. */
 export function withoutPostponed(steps: readonly Step[], postponed: readonly Step[]): readonly Step[] {
   const ids = new Set(postponed.map(({ id }) => id));
   const upgraded = new Set(postponed.filter(({ kind }) => kind === 'upgrade-kubernetes').map(({ node }) => node));
@@ -75,7 +75,7 @@ export function withoutPostponed(steps: readonly Step[], postponed: readonly Ste
   );
 }
 
-/** Its place behind others is only caution: it changes nothing that runs, with or without them. */
+/** True for a live change that is ordered after other steps only out of caution, and can run without them. */
 export function isIndependent({ kind, impact }: Step): boolean {
   return impact === 'live' && (kind === 'change-config' || kind === 'write-node');
 }

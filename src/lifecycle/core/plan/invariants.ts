@@ -26,7 +26,7 @@ export interface Violation {
   readonly hint?: string;
   /** The consent that would allow it. */
   readonly consent?: Consent;
-  /** Other steps of this run end it, and have their own deadlines. */
+  /** True if other steps of this run, which have their own deadlines, will resolve the violation. */
   readonly endsInThisRun?: boolean;
 }
 
@@ -34,17 +34,17 @@ export interface InvariantInput {
   readonly cluster: Fleet;
   readonly observation: Observation;
   readonly confirmed: Confirmed;
-  /** Workers that this run waits for to be Ready. New hardware under an old name has no Node for that time. */
+  /** Workers that are still joining. A replacement machine under an old name has no Node until then. */
   readonly joining?: readonly string[];
 }
 
-/** Checks a plan as a whole. `ofPlan`: its consents, with those that no single step needs. */
+/** Checks a whole plan. `ofPlan` holds all its consents, including those that belong to no single step. */
 export function violationsOf(
   steps: readonly Step[],
   input: InvariantInput,
   ofPlan: readonly Consent[] = [],
 ): readonly Violation[] {
-  // A script that names its machines is told the word that it lacks, not one that covers all.
+  // If the user confirms machines individually, suggest the missing individual consent and not the blanket one.
   const namesMachines = ofPlan.some(
     (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(wordOf(one)),
   );
@@ -57,7 +57,7 @@ export function violationsOf(
     ...startViolations(steps, input),
     ...orderViolations(steps, input),
     ...others.flatMap((consent) => unconfirmed(consent, '', input)),
-    // Only the plan knows which word covers a step's consent.
+    // Take `coveredBy` from the plan's consents, since a step's own consent lacks it.
     ...ofSteps.map((one) => {
       const planned = consents.find(
         (consent) => consent.loss === one.consent?.loss && wordOf(consent) === wordOf(one.consent),
@@ -73,8 +73,8 @@ function withoutCover(consent: Consent): Consent {
 }
 
 /**
- * Before one step acts, with those that are acting or whose disruption has not ended: empty when it may. `limits` are not lasting:
- * the engine waits and asks again.
+ * Checks one step just before it acts, given the disruptions in progress. Violations of `limits` are temporary: the engine waits and checks
+ * again.
  */
 export function violationsOfStart(
   step: Step,
@@ -100,14 +100,14 @@ export function isDisruption(step: Step, observation: Observation): boolean {
 }
 
 /**
- * Whether the step waits for its turn: control planes one after another, workers by the limit. A restart keeps the node up, but a kubelet
- * or API server that does not come back must not happen on all nodes.
+ * True if the step is subject to the disruption limits. That includes service restarts, so that a kubelet or API server cannot fail on all
+ * nodes at once.
  */
 export function takesTurns(step: Step, observation: Observation): boolean {
   return isDisruption(step, observation) || (traitsOf(step).restartsService === true && step.node !== undefined);
 }
 
-/** So that the engine never has to hold one back: a plan disrupts control planes one after another. */
+/** Checks that the plan itself disrupts control planes one at a time, so that the engine need not hold any back. */
 function orderViolations(steps: readonly Step[], input: InvariantInput): readonly Violation[] {
   const planes = new Set(controlPlanes(input.cluster).map((node) => node.name));
   const disruptive = steps.filter(
@@ -120,7 +120,7 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   }));
 }
 
-/** There is one etcd. It is first started on the first control plane, and never started again beside one that lives, on whatever machine. */
+/** Ensures a single etcd cluster: it is bootstrapped on the first control plane, and never while etcd is alive on any machine. */
 function startViolations(steps: readonly Step[], { cluster, observation }: InvariantInput): readonly Violation[] {
   const [first] = controlPlanes(cluster);
   return steps
@@ -140,7 +140,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
     });
 }
 
-/** What is left of etcd when these steps have emptied its members. The step that starts it is checked again, alone, before it acts. */
+/** The observation without the members that these steps wipe. The step that starts etcd is checked again just before it acts. */
 function afterEmptying(steps: readonly Step[], observation: Observation): Observation {
   const emptied = steps.filter((step) => traitsOf(step).emptiesEtcd === true).map(({ node }) => node);
   if (emptied.length === 0) return observation;
@@ -161,7 +161,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     loss: lost,
     need: 'required',
   }));
-  // With `followsBoot` it is no voter yet, and will be the only one.
+  // With `followsBoot` the node is not a voter yet, so check whether it will be the only one.
   const isAlone =
     followsBoot === true
       ? controlPlanes(cluster)
@@ -195,7 +195,7 @@ function unconfirmed(consent: Consent, step: string, { confirmed }: InvariantInp
   return [{ invariant: 'unconfirmed', step, message: consent.loss, hint: confirmHint([consent]), consent }];
 }
 
-/** Reports every loss at once: people who have to confirm one after the other read none of them. Undefined when there is nothing to refuse. */
+/** Reports all missing consents together, because users stop reading when asked one at a time. Returns undefined if there are no violations. */
 export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 'message' | 'hint'> | undefined {
   const lasting = violations.find(({ consent }) => consent === undefined);
   if (lasting !== undefined || violations.length === 0) return lasting;
@@ -222,7 +222,10 @@ function quorumViolations(step: Step, inDisruption: readonly Step[], input: Inva
   return [{ ...why, step: step.id, ...(isWipe && { hint: `${why.hint} ${GIVE_UP_HINT}` }) }];
 }
 
-/** The majority of all voters, down ones included, must stay healthy without the node and those that are `away`. A single voter has none to keep. */
+/**
+ * Checks that etcd keeps quorum without this node and the nodes in `away`. Unhealthy voters count towards the cluster size. A single-voter
+ * cluster is exempt.
+ */
 export function whyQuorumNeeds(
   node: string,
   { cluster, observation }: Pick<InvariantInput, 'cluster' | 'observation'>,
@@ -238,7 +241,7 @@ export function whyQuorumNeeds(
   const { voters: present, size: known } = etcdOf(observation);
   if (known === 1 || !present.some((voter) => voter.node === node)) return undefined;
   const down = new Set([node, ...away]);
-  // A member that leaves does not count any more; one that is only absent does.
+  // A member that leaves shrinks the cluster; a member that is merely down does not.
   const total = leavesEtcd ? known - 1 : known;
   const left = present.filter((voter) => voter.healthy && !down.has(voter.node)).length;
   const needed = Math.floor(total / 2) + 1;
@@ -250,7 +253,7 @@ export function whyQuorumNeeds(
       known === 2
         ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane. If the file has one, `ichor apply` lets it join.'
         : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
-          ? 'Some members are not in the file. Bring them back and write them into it, or take them out with `ichor remove`.'
+          ? 'Some members are not in the file. Bring them back and add them to the file, or take them out with `ichor remove`.'
           : 'Bring the other control planes back first.',
   };
 }
@@ -282,7 +285,7 @@ function workerLimitViolations(
     const node = registeredNode(other, observation);
     return node === undefined || node.waitsForCni;
   });
-  // The cluster loses nothing with such a worker, and two of them would wait for each other for ever.
+  // Disrupting an already unavailable worker costs nothing, and two such workers would otherwise deadlock.
   const servesNothing =
     isNotReady(name, observation) || coming.includes(name) || (isRepair(step) && isAbsentWorker(name, observation));
   const missing = servesNothing ? [] : absentWorkers(cluster, observation, name);
@@ -299,14 +302,14 @@ function workerLimitViolations(
   return [{ ...full(why), endsInThisRun: true }];
 }
 
-/** One after another, also when another run or somebody with talosctl or kubectl disrupts them. */
+/** Allows one disrupted control plane at a time, counting disruptions by other runs, talosctl or kubectl. */
 function planeLimitViolations(
   step: Step,
   inDisruption: readonly (string | undefined)[],
   { cluster, observation }: InvariantInput,
 ): readonly Violation[] {
   const name = step.node ?? '';
-  // Control planes that the same setting has broken would wait for each other for ever.
+  // Let a broken control plane be repaired at once, or several broken by the same setting would deadlock.
   const isBroken =
     etcdAlarms(observation).length > 0 || absentPlanes(cluster, observation, '').some((plane) => plane.name === name);
   const servesNothing = isRepair(step) && isBroken;

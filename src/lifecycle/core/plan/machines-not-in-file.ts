@@ -1,4 +1,4 @@
-/** Findings about machines that are not as the file says: in conflict with it, or missing from it. */
+/** Findings about machines that conflict with the file or are missing from it. */
 import { shellWord } from '../../../base/shell-word.ts';
 import { hasEtcd } from '../../../observe/facts/node-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
@@ -21,7 +21,7 @@ export function inventoryFindings(
   return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...silentFindings(observation)];
 }
 
-/** A member counts towards etcd's majority for as long as it is one. */
+/** An unlisted etcd member has its own rule, because it still counts towards quorum. */
 function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding {
   const hint = `Add it to the file, or take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
   if (member !== undefined) {

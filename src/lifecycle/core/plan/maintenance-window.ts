@@ -1,15 +1,15 @@
-/** When nodes may be taken away: the hours of the file as moments. They follow the clocks of their time zone, summer time included. */
+/** Converts the file's maintenance windows to timestamps, respecting their time zone and daylight saving time. */
 import type { MaintenanceWindow } from '../../../spec/model.ts';
 
 export type WindowLook =
   | { readonly kind: 'open' }
-  /** `opensAt`: the next time that leaves room for it, in milliseconds since the epoch; absent where no window is long enough. */
+  /** `opensAt` is the start of the next window that is long enough, in epoch milliseconds; absent if there is none. */
   | { readonly kind: 'closed'; readonly opensAt?: number };
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
-/** Whether something that takes so long may begin now. Without a window it may at any time. */
+/** Checks whether work lasting `takesMs` may begin now. Always open if there are no windows. */
 export function lookAtWindows(windows: readonly MaintenanceWindow[], now: number, takesMs: number): WindowLook {
   if (windows.length === 0) return { kind: 'open' };
   const fitting = spansAround(windows, now).find(
@@ -24,7 +24,7 @@ interface Span {
   readonly closesAt: number;
 }
 
-/** From yesterday's to those of a week later, in order. What overlaps is one. */
+/** The open intervals from yesterday until a week ahead, sorted, with overlaps merged. */
 function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
   const single = windows.flatMap((window) => {
     const today = Math.floor(wallClock(now, window.timezone) / DAY_MS) * DAY_MS;
@@ -39,7 +39,7 @@ function spansAround(windows: readonly MaintenanceWindow[], now: number): readon
   return merged;
 }
 
-/** That of the day that begins when the clocks there show `midnight`. */
+/** The window's interval on the day that starts at the local time `midnight`. */
 function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: number): Span | undefined {
   if (!days.includes(new Date(midnight).getUTCDay())) return undefined;
   const end = to > from ? to : to + 24 * 60;
@@ -49,7 +49,7 @@ function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: numbe
   };
 }
 
-/** What the clocks there show, as if it were UTC. */
+/** The time zone's local time, encoded as if it were UTC. */
 function wallClock(moment: number, timezone: string): number {
   const parts = new Map(
     formatOf(timezone)
@@ -60,7 +60,7 @@ function wallClock(moment: number, timezone: string): number {
   return Date.UTC(at('year'), at('month') - 1, at('day'), at('hour'), at('minute'), at('second'));
 }
 
-/** Twice, since the clocks may change between the two. */
+/** Converts local time to a timestamp. Two passes are needed, since the UTC offset may change near that time. */
 function momentOf(wall: number, timezone: string): number {
   const about = wall - (wallClock(wall, timezone) - wall);
   return about + wall - wallClock(about, timezone);

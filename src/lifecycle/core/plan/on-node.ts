@@ -1,4 +1,4 @@
-/** What every plan has that a person asks for on one node: what killed runs have left goes first. */
+/** Builds the plan for a command on one node, starting with the cleanup after killed runs. */
 import { IchorError } from '../../../base/errors.ts';
 import { isTarget } from '../../../observe/inventory/inventory.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -11,7 +11,7 @@ import { planOf } from './finish-plan.ts';
 import { takesTurns } from './invariants.ts';
 import type { Plan } from './plan.ts';
 
-/** `add` adds the work itself. `isForGood`: the node leaves the cluster. */
+/** `add` adds the command's own steps. `isForGood` means that the node leaves the cluster. */
 export function planOnNode(
   input: PlanInput,
   node: string,
@@ -20,17 +20,17 @@ export function planOnNode(
 ): Plan {
   const draft = draftOf(input);
   const answers = isTarget(draft.inventory.binding(node));
-  // A killed removal has drained it and switched it off: its Node is deleted next.
+  // Keep the cordon of a node that an interrupted removal drained and powered off: its Node is deleted next.
   planLeftovers(draft, isForGood && !answers ? [node] : []);
   const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? [])];
-  // The work may be what repairs its own node, and gates only matter where a node goes down.
+  // Skip this node's overdue gates, since the command may be its repair. Skip all overdue gates if nothing is disrupted.
   const isGated = draft.steps.some((step) => takesTurns(step, input.observation));
   const needless = passGates.among(draft.steps).filter((step) => !isGated || step.node === node);
   const steps = draft.steps.filter((step) => !needless.some(({ id }) => id === step.id));
   return planOf({ ...draft, steps: [...afterLeftovers({ ...draft, steps })], findings });
 }
 
-/** One that does not answer is removed all the same: the endpoint changes only in a cluster that is whole. */
+/** Refuses to remove the endpoint's node unless it is unreachable, since the endpoint can be changed only while all nodes are up. */
 function endpointFindings(
   { cluster }: PlanInput,
   node: string,

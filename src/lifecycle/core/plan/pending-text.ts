@@ -1,4 +1,7 @@
-/** Short texts about pending changes, for alerts and the end of a run. They name settings without their values, since they leave the computer. */
+/**
+ * Short descriptions of pending changes, for alerts and the end of a run. Setting values are omitted, because alerts are sent to other
+ * systems.
+ */
 import { groupBy } from '../../../base/node-names.ts';
 import { plural } from '../../../base/plural.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
@@ -31,7 +34,7 @@ export function settingsText(differences: readonly ConfigDifference[]): string {
   return `${all.slice(0, MOST_NAMES).join(', ')}${more}`;
 }
 
-/** Why an unattended run leaves these steps. A reason that several nodes share is given once. */
+/** Explains why an unattended run skips these steps, merging reasons that several nodes share. */
 export function leftReasons(left: readonly LeftStep[]): readonly string[] {
   const explained = left.flatMap(({ step: { node }, why }) => (why === undefined ? [] : { node, why }));
   return [...groupBy(explained, ({ node, why }) => withoutNodeName(why, node))].map(([shared, alike]) => {

@@ -10,51 +10,48 @@ import { optional } from '../../../base/record.ts';
 export interface Plan {
   readonly v: 1;
   readonly cluster: string;
-  /** Keyed digest over the rendered configs: whether spec and secrets are still those that were planned from. */
+  /** A keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
-  /** The same over `limits` and `gates`, which decide how the steps are run. Earlier releases did not write it. */
+  /** A keyed digest of `limits` and `gates`, which control how steps run. Absent in plans from earlier releases. */
   readonly limitsDigest?: string;
   /** Milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
-  /** In an order in which they may run one after another. */
+  /** The steps, in dependency order. */
   readonly steps: readonly Step[];
   /** Nodes whose running config differs from the spec and that are left alone. */
   readonly differences: readonly NodeDifference[];
-  /** Not for now: they wait for a maintenance window. */
+  /** Steps that wait for a maintenance window. */
   readonly held?: readonly HeldStep[];
-  /** Only in the plan of an unattended run: what that run does not do. */
+  /** The steps that an unattended run skips; absent for other runs. */
   readonly left?: readonly LeftStep[];
   readonly findings: readonly Finding[];
   /** Findings that the file accepts; absent when there are none. */
   readonly accepted?: readonly Finding[];
-  /** What a person has to accept, or may; absent when there is nothing. */
+  /** The required and optional consents; absent if there are none. */
   readonly consents?: readonly PlannedConsent[];
-  /**
-   * The versions on the way to those of the file, where there are several. The steps are those of the first; a run continues with the
-   * others.
-   */
+  /** The stages of a multi-stage upgrade. `steps` covers the first stage, and the run then plans the others. */
   readonly path?: readonly { readonly part: 'talos' | 'kubernetes'; readonly version: string }[];
-  /** Along the critical path, for unlimited parallelism. */
+  /** The duration of the critical path, assuming unlimited parallelism. */
   readonly estimateMs: number;
 }
 
 export interface HeldStep {
   readonly step: Step;
-  /** In words, by the clocks of the window: `Sat 2026-12-26 22:00 Europe/Berlin`. */
+  /** When the window opens, in its own time zone: `Sat 2026-12-26 22:00 Europe/Berlin`. */
   readonly until: string;
 }
 
 export interface LeftStep {
   readonly step: Step;
-  /** `cluster`: it only waits, or comes after a node that does not answer. That may end by itself. */
+  /** Who must act. `cluster` means that the step only waits or depends on an unreachable node, which may resolve itself. */
   readonly to: 'person' | 'cluster';
-  /** A sentence without a full stop. Absent where it only comes after another step that is left. */
+  /** The reason, without a full stop. Absent if the step merely depends on another skipped step. */
   readonly why?: string;
-  /** The words of `--confirm` that it needs. */
+  /** The `--confirm` values that the step needs. */
   readonly confirm: readonly string[];
 }
 
-/** Nothing to do and nothing that runs differs: what a second run after success plans. */
+/** True if the plan has no steps and no pending differences, as after a successful run. */
 export function isEmpty(plan: Plan): boolean {
   return plan.steps.length === 0 && (plan.held ?? plan.left) === undefined && pendingDifferences(plan).length === 0;
 }
@@ -63,12 +60,12 @@ export function pendingDifferences({ differences }: Plan): readonly NodeDifferen
   return differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true);
 }
 
-/** The part of a plan that is about some nodes only (`--node`); what other nodes' steps would have waited for is not waited for. */
+/** Restricts a plan to the nodes selected with `--node`. The other nodes' steps are not waited for. */
 export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
   const isSelected = (step: Step): boolean =>
     step.node === undefined || names.has(step.node) || (traitsOf(step).endsEarlierRun === true && awaited.has(step.id));
-  // kube-proxy follows when all nodes have the version, and other objects when all control planes have their manifests.
+  // Manifests are synced only once all nodes have the new version (for kube-proxy) and all control planes have the new manifests.
   const isPartial = plan.steps.some((step) => traitsOf(step).precedesManifests === true && !isSelected(step));
   const idle = waitsForOthers(plan.steps, names);
   const steps = withoutSteps(
@@ -87,7 +84,7 @@ export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   };
 }
 
-/** The steps that only wait for the CNI on joining nodes, where none of these is selected. */
+/** The steps that only wait for the CNI on joining nodes, if none of those nodes is selected. */
 function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): readonly string[] {
   const wait = steps.find(({ id, impact }) => id === 'install-addon/cni' && impact === 'none');
   const joining = steps.filter(({ id, kind }) => kind === 'node-ready' && wait?.waitsFor.includes(id) === true);
@@ -95,7 +92,7 @@ function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): rea
   return isIdle ? ['install-addon/cni', 'try-addon/cni'] : [];
 }
 
-/** Some of the steps. What waited for one that is left out waits for what that one had waited for: the order stays. */
+/** Filters steps and preserves their order: the dependents of a dropped step inherit its dependencies. */
 export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boolean): readonly Step[] {
   const before = new Map<string, readonly string[]>();
   const kept: Step[] = [];
@@ -107,7 +104,7 @@ export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boo
   return kept;
 }
 
-/** For a plan that is cut down or compared: its precautions follow from its other steps. */
+/** Removes precautions before a plan is trimmed or compared, since they are derived from its other steps. */
 export function withoutPrecautions(steps: readonly Step[]): readonly Step[] {
   const isChange = (step: Step): boolean => traitsOf(step).isPrecaution !== true;
   return steps.every(isChange) ? steps : withoutSteps(steps, isChange);
@@ -119,12 +116,12 @@ export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ id }) => ids.includes(id));
 }
 
-/** Why a plan that was made earlier may not be run on the world as it is planned now; undefined when it may. */
+/** Explains why a saved plan is stale compared with a fresh one; undefined if it is still valid. */
 export function whyMoved(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
   if (earlier.specDigest !== now.specDigest) return 'the file or the secrets have changed since';
   if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
-  // What waited for a window then may be due now. Earlier releases did not list precautions.
+  // Include held steps, whose window may have opened since. Exclude precautions, which earlier releases did not list.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [
     ...withoutPrecautions(steps),
     ...held.map(({ step }) => step),
@@ -143,7 +140,7 @@ export function whyMoved(earlier: Plan, now: Plan): string | undefined {
   return added === undefined ? undefined : `${added} is needed now as well`;
 }
 
-/** Those of a plan that bar a node from it. */
+/** The error findings, which exclude their nodes from the plan. */
 export function barringFindings(plan: Plan): readonly Finding[] {
   return plan.findings.filter((finding) => finding.severity === 'error');
 }

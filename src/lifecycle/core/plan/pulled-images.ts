@@ -8,9 +8,9 @@ import type { Consent } from '../consent/consent.ts';
 import type { PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
 
-/** These put the node's boot medium into a VM. */
+/** Step kinds that attach the node's boot medium to a VM. */
 const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk']);
-/** After these a machine pulls its installer. */
+/** Step kinds that cause a machine to pull its installer. */
 const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
 
 export function pulledImages(cluster: Cluster, steps: readonly Pick<Step, 'kind' | 'node'>[]): readonly ImageWish[] {
@@ -25,7 +25,7 @@ export function pulledImages(cluster: Cluster, steps: readonly Pick<Step, 'kind'
   });
 }
 
-/** A plan does not ask the factory what it has. So it only shows these consents, and the submission asks for them if they are needed. */
+/** Planning does not query the factory, so these consents are only displayed. They are requested when a schematic is submitted. */
 export function publishConsents({ cluster, observation }: PlanInput, steps: readonly Step[]): readonly Consent[] {
   const running = new Set(observation.nodes.map(({ facts }) => valueOf(facts.schematic)));
   const unseen = pulledImages(cluster, steps).filter(({ image }) => !running.has(image.schematicId));

@@ -1,11 +1,14 @@
-/** When a whole cluster is wiped, one consent covers its end and its system disks, so that only the data disks are left to read singly. */
+/**
+ * When a whole cluster is wiped, one consent covers the cluster and its system disks, so that the user reviews only the data disks
+ * individually.
+ */
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
 import { systemDisksWord, type Consent } from '../consent/consent.ts';
 import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** The consents of any other plan stay as they are. */
+/** Leaves the consents unchanged unless the plan destroys or rebuilds the cluster. */
 export function coverSystemDisks(
   consents: readonly Consent[],
   steps: readonly Step[],

@@ -1,6 +1,6 @@
 /**
- * What may run with nobody watching. The runner cuts every plan of an unattended run down to this, in every round. It reads traits and
- * impacts, never names of kinds: a step that changes something is left to a person unless its kind says `isRoutine`.
+ * Decides which steps may run unattended; the runner applies this filter in every round. It uses traits and impacts, never kind names: a step
+ * that changes anything is left to the user unless it has `isRoutine`.
  */
 import { wordOf, type Consent } from '../consent/consent.ts';
 import { isHolderOf } from '../../../observe/facts/holder.ts';
@@ -14,14 +14,14 @@ import { holdDisruptions, isIndependent, withoutPostponed } from './held-steps.t
 import { consentsOf, type InvariantInput } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 
-/** As Leases and cordons name such a run. */
+/** The name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
 
 export type UnattendedInput = Pick<InvariantInput, 'cluster' | 'observation'>;
 
 const LOSES_DATA = 'it erases data';
 
-/** Each new impact has to be decided here. */
+/** Lists every impact, so that adding one forces a decision here. */
 const BARRED_IMPACTS: Readonly<Record<Impact, string | undefined>> = {
   none: undefined,
   live: undefined,
@@ -34,7 +34,7 @@ const BARRED_IMPACTS: Readonly<Record<Impact, string | undefined>> = {
   destroys: LOSES_DATA,
 };
 
-/** Also where the kind is routine. */
+/** Traits that bar a step even if it is routine. */
 const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['startsEtcd', 'it bootstraps etcd'],
   ['goesBack', 'it is a downgrade'],
@@ -49,7 +49,7 @@ const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['isOnlyShown', 'Ichor only shows it'],
 ];
 
-/** Undefined where the step may run unattended, as far as it depends on the step itself. */
+/** Returns undefined if the step may run unattended, ignoring its dependencies. */
 export function whyNotUnattended(step: Step, input: UnattendedInput): string | undefined {
   const traits = traitsOf(step);
   const barred = BARRED_TRAITS.find(([trait]) => Boolean(traits[trait]))?.[1] ?? BARRED_IMPACTS[step.impact];
@@ -65,7 +65,7 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
     : undefined;
 }
 
-/** The plan with the steps that may run. The others are in `left`, also those that a window would hold. */
+/** Keeps the steps that may run unattended and moves the rest to `left`, even if a window holds them. */
 export function unattendedPart(whole: Plan, input: UnattendedInput): Plan {
   const plan = holdDisruptions({ ...whole, steps: withoutPrecautions(whole.steps) }, input);
   const { held: waiting = [], consents = [], ...rest } = plan;
@@ -92,14 +92,14 @@ export function unattendedPart(whole: Plan, input: UnattendedInput): Plan {
 }
 
 interface Context extends UnattendedInput {
-  /** Consents that the plan needs, and no single step. */
+  /** The required consents of the plan as a whole. */
   readonly required: readonly Consent[];
   readonly left: ReadonlyMap<string, LeftStep>;
 }
 
 function leftStep(step: Step, context: Context): LeftStep | undefined {
   const before = isIndependent(step) ? [] : step.waitsFor.flatMap((id) => context.left.get(id) ?? []);
-  // The plan for a node that does not answer assumes a blank machine. Most often it only reboots.
+  // The plan assumes that an unreachable node is blank, but usually the node is just rebooting.
   if (before.length > 0 && before.every(({ to }) => to === 'cluster')) return { step, to: 'cluster', confirm: [] };
   if (before.length === 0 && traitsOf(step).milestone === 'answers')
     return { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] };
@@ -114,7 +114,7 @@ function ownConsents(step: Step, { cluster, observation }: UnattendedInput): rea
   return consentsOf(step, { cluster, observation, confirmed: new Set() });
 }
 
-/** Waits that come neither before nor after a change. A node that is not Ready for reasons of its own must not fail a commit. */
+/** Finds wait steps that are unrelated to any change, so that an unrelated NotReady node does not fail a commit. */
 function idleWaits(steps: readonly Step[]): readonly Step[] {
   const changes = steps.filter((step) => !onlyWaits(step) || traitsOf(step).endsEarlierRun).map(({ id }) => id);
   const [after, before] = [new Set(changes), new Set(changes)];
@@ -124,7 +124,7 @@ function idleWaits(steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ id }) => !after.has(id) && !before.has(id));
 }
 
-/** The nodes that an unattended run has cordoned and not given back. A person's cordon, or that of a person's run, allows nothing. */
+/** The nodes that an unattended run left cordoned. Cordons set by a user or a manual run do not count. */
 export function begunNodes({ cluster, observation }: UnattendedInput): ReadonlySet<string> {
   const isBegun = (name: string): boolean =>
     isHolderOf(UNATTENDED_COMMAND, registeredNode(name, observation)?.cordonedBy);

@@ -1,4 +1,4 @@
-/** `--node` on a way of several stages: a later stage begins only when all nodes have this one, also those that were not selected. */
+/** Handles `--node` in a multi-stage upgrade: the next stage begins only when all nodes, selected or not, have finished the current one. */
 import { compareVersions } from '../../../catalog/version.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
@@ -10,7 +10,7 @@ import type { NodeDifference, PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { partForNodes, type Plan } from './plan.ts';
 
-/** The part of the plan about these nodes. Those that have to wait for others are listed as different. */
+/** Restricts the plan to these nodes. A node that must wait for unselected nodes is listed under `differences`. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
   const findings = whole.findings.map((finding) =>
     isBesideTheRun(finding, names, { cluster, observation }) ? { ...finding, severity: 'warning' as const } : finding,
@@ -32,7 +32,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     if (seen === undefined || from === undefined) return [];
     if (compareVersions(from, to) !== 0)
       return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
-    // The whole plan leaves them out, since a later stage of the same run brings them.
+    // The full plan omits these image differences, since a later stage of the same run resolves them.
     const images = valueOf(seen.facts.config)?.differences.filter(isKubernetesImage) ?? [];
     const isListed = plan.differences.some(
       ({ node, differences }) => node === name && differences.some(isKubernetesImage),
@@ -45,7 +45,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
   return { ...plan, differences: [...waiting, ...others] };
 }
 
-/** An error about another node's disks fails no run, unless that node is a control plane for which etcd may still wait. */
+/** True for a disk error on an unselected node, which does not fail the run unless etcd may be waiting for that control plane. */
 function isBesideTheRun(
   { severity, rule, node }: Plan['findings'][number],
   names: ReadonlySet<string>,
@@ -57,7 +57,7 @@ function isBesideTheRun(
 
 const DISK_RULE = /^(volumes?|install-disk|disk|encryption|ephemeral)-|^already-installed$/;
 
-/** etcd goes to its next version with the last control plane. */
+/** Drops the etcd warning unless all control planes are upgraded, since only then does etcd's version change. */
 function withoutEtcdWarning(plan: Plan, whole: Plan): Plan {
   const planesIn = ({ steps }: Plan): number =>
     steps.filter((step) => traitsOf(step).upgrades === 'control-plane').length;

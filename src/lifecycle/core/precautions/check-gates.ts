@@ -4,7 +4,7 @@ import { confirmText, SKIP_GATES, skippedGates } from '../consent/consent.ts';
 import { definePrecaution } from './precaution.ts';
 import type { ClusterStep } from '../step/step.ts';
 
-/** `first`: the node that the checks are told about. */
+/** `first` is the node name that is passed to the checks. */
 export const checkGates = definePrecaution<ClusterStep<{ first: string }>>({
   kind: 'check-gates',
   describe: () => 'check the gates of the file',

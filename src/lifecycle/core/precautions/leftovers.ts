@@ -1,4 +1,4 @@
-/** What a killed run has left in the cluster: cordons, suspended budgets, paused GitOps, and gates that are due. */
+/** Plans the cleanup after a killed run: cordons, suspended budgets, paused GitOps, and overdue gates. */
 import { etcdAlarms } from '../../../observe/facts/node-state.ts';
 import { planGitOps } from './resume-gitops.ts';
 import { planGates } from './pass-gates.ts';
@@ -11,7 +11,7 @@ import { traitsOf } from '../step/step-kind.ts';
 
 /** `except`: nodes whose cordon stays. */
 export function planLeftovers(draft: Draft, except: readonly string[] = []): void {
-  // They are writes: with an alarm of etcd they would keep its repair waiting.
+  // An etcd alarm blocks the cleanup's writes, which would then hold up the repair of the alarm.
   if (etcdAlarms(draft.input.observation).length > 0) return;
   planUncordons(draft, except);
   planBudgets(draft);
@@ -19,7 +19,7 @@ export function planLeftovers(draft: Draft, except: readonly string[] = []): voi
   planGates(draft);
 }
 
-/** They come first: a step that disrupts a node checks the cordons of the others. */
+/** Orders cleanup before disruptions, because a disruptive step checks the other nodes' cordons. */
 export function afterLeftovers({ input, steps }: Draft): readonly Step[] {
   const first = steps.filter((step) => traitsOf(step).cleansUp).map(({ id }) => id);
   if (first.length === 0) return steps;

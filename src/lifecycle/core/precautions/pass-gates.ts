@@ -1,4 +1,4 @@
-/** Runs the commands that are due, and asks the file's checks, for a node that an earlier run took away: that run ended before they had passed. */
+/** Runs the overdue gate commands and checks for a node that an interrupted run disrupted. */
 import { GATES_DUE, noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { runAfter } from '../step/gate-commands.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
@@ -27,7 +27,7 @@ export const passGates = defineStep<NodeStep>({
   action: { run },
 });
 
-/** After what else that run has left: a check may need the node's pods. */
+/** Gates run after the uncordon, since a check may need the node's pods. */
 export function planGates(draft: Draft): void {
   const { cluster, observation } = draft.input;
   for (const { name } of cluster.nodes) {
@@ -35,7 +35,7 @@ export function planGates(draft: Draft): void {
     if (seen?.reached.kind !== 'secure' || registeredNode(name, observation)?.areGatesDue !== true) continue;
     passGates.add(draft, {
       node: name,
-      because: `an earlier run ended before they had passed (annotation ${GATES_DUE})`,
+      because: `an earlier run ended before the gates had passed (annotation ${GATES_DUE})`,
       impact: 'live',
       facts: factDigests(draft, seen, []),
       waitsFor: planned(draft, [`uncordon/${name}`]),

@@ -19,7 +19,7 @@ import { preparingSteps, type Plan } from '../plan/plan.ts';
 interface EtcdLoss {
   readonly steps: readonly Step[];
   readonly nodes: readonly NodeObservation[];
-  /** No healthy member is seen to keep the data. */
+  /** True if no observed healthy member keeps the data. */
   readonly isLastCopy: boolean;
 }
 
@@ -78,7 +78,7 @@ function mayHaveEtcd(seen: NodeObservation): boolean {
   return etcd.kind === 'unread' ? etcd.why !== NO_ETCD_HERE : hasEtcd(seen);
 }
 
-/** Undefined where no backup is needed, or no node can be asked for one. */
+/** Returns undefined if no backup is needed or no node can supply one. */
 function backupBeforeWipe(
   { observation }: PlanInput,
   steps: readonly Step[],
@@ -96,7 +96,7 @@ function backupBeforeWipe(
   return { occasion: 'wipe', holders, ...(!readable.some(isVoter) && { mayBeUnreadable: true }) };
 }
 
-/** Where the last copy of etcd may be erased without a backup, the consent of the wipe says so. */
+/** Adds a warning to the wipe's consent if it may erase the last copy of etcd without a backup. */
 function withStatedRisk(step: Step, loss: EtcdLoss, backup: SaveEtcdArguments | undefined): Step {
   if (!loss.isLastCopy || !loss.steps.includes(step) || (backup !== undefined && !backup.mayBeUnreadable)) return step;
   const [{ destroys }, seen] = [traitsOf(step), loss.nodes.find(({ node }) => node === step.node)];
@@ -120,7 +120,7 @@ function hasTeardownBegun({ inventory, input }: Draft): boolean {
   );
 }
 
-/** Only the first run checks them: a cluster that has lost machines would not pass. */
+/** Gates are checked only before a teardown begins, since a partly wiped cluster would fail them. */
 function addGates(draft: Draft, steps: readonly Step[]): void {
   const { cluster, confirmed } = draft.input;
   const first = steps.find(endsCluster)?.node;
@@ -128,7 +128,7 @@ function addGates(draft: Draft, steps: readonly Step[]): void {
   checkGates.add(draft, { ...next(draft, 'the cluster is wiped', 'the gates to pass'), args: { first } });
 }
 
-/** A restore or an install is left out: the first brings its own Secrets, and the second has no cluster to read. */
+/** Skips restores, which bring their own Secrets, and installs, which have no cluster to read from. */
 function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): void {
   const { cluster, observation } = draft.input;
   const isWiped = loss.steps.map(traitsOf).some(({ wipes, leavesCluster }) => wipes !== undefined || leavesCluster);

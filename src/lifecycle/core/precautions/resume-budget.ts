@@ -1,4 +1,4 @@
-/** Puts a PodDisruptionBudget back that an earlier run has taken out: it was killed, or no API server answered any more. */
+/** Restores a PodDisruptionBudget that an earlier run left suspended because it was killed or lost the API. */
 import { resumeBudget as resume } from '../../../kubernetes/drain/suspend.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
@@ -34,7 +34,7 @@ export function planBudgets(draft: Draft): void {
     resumeBudget.add(draft, {
       item: `${namespace}/${name}`,
       args: { namespace, name },
-      // Anybody may have written it.
+      // `by` is untrusted text from the cluster.
       because: `${visibleText(by)} has suspended it and did not restore it`,
       impact: 'live',
       waitingFor: `the budget ${namespace}/${name} to be put back`,

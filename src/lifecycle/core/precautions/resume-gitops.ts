@@ -1,4 +1,4 @@
-/** Lets Argo CD and Flux sync again what an earlier run has paused: it was killed, or no API server answered any more. */
+/** Resumes the Argo CD and Flux syncs that an earlier run left paused because it was killed or lost the API. */
 import { resumeGitOps as resume } from '../../../kubernetes/pause-gitops.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
@@ -25,15 +25,15 @@ export const resumeGitOps = defineStep<GitOpsStep>({
   action: { run },
 });
 
-/** After the budgets, which would be put back by it otherwise. */
+/** GitOps resumes after the budgets are restored; otherwise it would restore them itself. */
 export function planGitOps(draft: Draft): void {
   const { pausedGitOps = [] } = draft.input.observation;
   const [first] = pausedGitOps;
   if (first === undefined) return;
   resumeGitOps.add(draft, {
     args: { objects: pausedGitOps.map(({ object }) => object) },
-    // Anybody may have written it.
-    because: `${visibleText(first.by)} has paused it and did not take that back`,
+    // `by` is untrusted text from the cluster.
+    because: `${visibleText(first.by)} has paused it and did not resume it`,
     impact: 'live',
     waitsFor: draft.steps.filter(({ kind }) => kind === 'resume-budget').map(({ id }) => id),
     waitingFor: 'GitOps to sync again',

@@ -1,4 +1,4 @@
-/** Saves the etcd database of a control plane. It is verified on its way, so a store never completes one that is cut off or damaged. */
+/** Saves a control plane's etcd database, verifying it while streaming so that a truncated or damaged backup is never completed. */
 import { MissingKeyError } from '../../../backup/missing-key.ts';
 import { verified, verifySnapshot, type SnapshotOrigin, type WholeSnapshot } from '../../../backup/verify-snapshot.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
@@ -19,14 +19,14 @@ type Outcome<T> = { readonly value: T } | Unsaved;
 export interface Unsaved {
   readonly node: string;
   readonly why: string;
-  /** The node answers, and has no intact database to send. False where the network or the storage of the backup has failed. */
+  /** True if the node answers but has no intact database; false if the network or the backup storage failed. */
   readonly isUnreadable: boolean;
 }
 
 const ORIGINS = ['stream', 'file'] as const;
 const ETCD_ANSWER_MS = 10_000;
 
-/** Of a healthy etcd, in which any member will do. Resolves with the path. */
+/** Saves a snapshot from any member of a healthy etcd. Resolves with the path. */
 export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): Promise<string> {
   const problems: string[] = [];
   for (const node of saving.nodes) {
@@ -40,8 +40,8 @@ export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): P
 }
 
 /**
- * Of an etcd without a majority, whose members may differ: saves the newest. `onUnsaved` is called, and may throw, for each node whose
- * database is or may be newer than the saved one. Undefined when none was saved.
+ * Saves the newest database of an etcd without quorum, whose members may differ. Calls `onUnsaved`, which may throw, for each node that may
+ * have newer data. Resolves with undefined if nothing was saved.
  */
 export async function saveNewestDatabase(
   saving: DatabaseSaving,
@@ -69,7 +69,7 @@ export async function inspectDatabases(
   return found.toSorted((one, other) => other.database.revision - one.database.revision);
 }
 
-/** For a backup, in any state of etcd. A member without a leader may be far behind, so `warn` is told when only such ones are left. */
+/** Saves a backup whatever state etcd is in. Calls `warn` if only leaderless members remain, since they may be far behind. */
 export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: string) => void): Promise<string> {
   const states = await Promise.all(saving.nodes.map((node) => stateOf(saving, node)));
   const current = saving.nodes.filter((_, index) => states[index] === 'current');
