@@ -1,6 +1,6 @@
 /**
- * Writes and signs X.509 v3 certificates. What Talos puts in each kind of certificate is in
- * `authority.ts` and `issue.ts`; here is only the form: order of extensions and encodings are those of Go's crypto/x509.
+ * Encodes and signs X.509 v3 certificates, with the extension order and encodings of Go's crypto/x509. The contents of each kind of
+ * certificate are in `authority.ts` and `issue.ts`.
  */
 import { sign, type KeyObject } from 'node:crypto';
 import type * as SchemaModule from '@peculiar/asn1-schema';
@@ -163,7 +163,7 @@ function alternativeNames(
   return names.length === 0 ? undefined : names;
 }
 
-/** A positive DER integer of at most 16 bytes: a leading zero byte where the top bit is set, none where it is not needed. */
+/** A positive DER integer of at most 16 bytes, with a leading zero byte only if the top bit is set. */
 function serialNumber(random: Random): ArrayBuffer {
   const bytes = random.bytes(16);
   const start = bytes.findIndex((byte) => byte !== 0);

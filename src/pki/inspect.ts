@@ -21,7 +21,7 @@ export interface CertificateFacts {
   readonly fingerprint: string;
 }
 
-/** Facts of a certificate; of the first one in a text. */
+/** Reads a certificate's fields. If the text has several certificates, the first is used. */
 export function inspectCertificate(given: string | X509Certificate): CertificateFacts {
   const certificate = typeof given === 'string' ? readCertificate(given) : given;
   const names = splitAlternativeNames(certificate.subjectAltName ?? '');
@@ -49,7 +49,7 @@ export function readCertificate(pem: string): X509Certificate {
   }
 }
 
-/** Every certificate of a PEM text on its own, for example of a kubeconfig's authority data. */
+/** Splits a PEM text, such as a kubeconfig's CA data, into single certificates. */
 export function splitCertificates(pem: string): readonly string[] {
   return parsePem(pem)
     .filter((block) => block.label === 'CERTIFICATE')

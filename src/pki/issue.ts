@@ -37,7 +37,7 @@ export interface TalosClientOptions extends IssueOptions {
 /** Subject is the roles and nothing else; the only purpose is client authentication (Talos checks for exactly that). */
 export async function issueTalosClientCertificate(authority: PemPair, options: TalosClientOptions): Promise<PemPair> {
   if (options.roles.length === 0) {
-    throw new IchorError('invalid-input', 'a Talos client certificate without a role is of no use', {
+    throw new IchorError('invalid-input', 'a Talos client certificate needs a role', {
       hint: 'Give at least one role, for example os:reader.',
     });
   }
@@ -56,7 +56,7 @@ export interface KubernetesClientOptions extends IssueOptions {
   readonly organization?: readonly string[];
 }
 
-/** Valid from ten seconds ago, as Talos does it against small clock differences. */
+/** Backdated by ten seconds to tolerate clock skew, as Talos does. */
 export async function issueKubernetesClientCertificate(
   authority: PemPair,
   options: KubernetesClientOptions,
@@ -84,7 +84,7 @@ export async function issueServerCertificate(authority: PemPair, options: Server
   return { crt, key: keyPem };
 }
 
-/** For a key that someone else holds: what trustd does with a signing request. */
+/** Issues a certificate for an existing public key, as trustd does for a signing request. */
 async function issueForPublicKey(authority: PemPair, publicKey: Uint8Array, options: ServerOptions): Promise<string> {
   return signLeaf(authority, publicKey, {
     subject: options.subject ?? {},

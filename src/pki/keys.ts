@@ -35,7 +35,7 @@ const DER_FORMS: Readonly<Record<string, 'pkcs1' | 'sec1'>> = { 'RSA PRIVATE KEY
 export function readPrivateKey(pem: string): KeyObject {
   const block = firstPemBlock(pem, 'PRIVATE KEY');
   try {
-    // From PEM OpenSSL finds out the form by itself, which takes three times as long.
+    // Pass DER: with PEM, OpenSSL has to detect the format, which takes three times as long.
     const key = createPrivateKey({
       key: Buffer.from(block.der),
       format: 'der',

@@ -1,7 +1,10 @@
-/** Whether the numbers of an RSA key belong together. OpenSSL reads a key with a damaged letter in it; Go, and so Talos and Kubernetes, refuses it. */
+/**
+ * Checks that the parameters of an RSA key are consistent. OpenSSL accepts a key with a corrupted character; Go, and so Talos and Kubernetes,
+ * rejects it.
+ */
 import type { KeyObject } from 'node:crypto';
 
-/** The checks of `crypto/rsa` in `Validate`: the primes make the modulus, the exponents undo each other, and the shortcuts follow from them. */
+/** The checks of Go's `crypto/rsa` `Validate`: the modulus is the product of the primes, the exponents are inverses, and the CRT values match. */
 export function isSoundRsa(key: KeyObject): boolean {
   const { n, e, d, p, q, dp, dq, qi } = key.export({ format: 'jwk' });
   const [modulus, open, secret, first, second] = [n, e, d, p, q].map(numberOf);

@@ -1,8 +1,8 @@
-/** A rendered config with a comment beside each value that another layer than Talos' own default has set. */
+/** Annotates a rendered config: each value that is not a Talos default gets a comment naming its source. */
 import { isCollection, isMap, isPair, isScalar, LineCounter, parseAllDocuments } from 'yaml';
 import { setterOf, type ConfigLayer, type DocumentName, type Replay } from './provenance.ts';
 
-/** Comments only: the text means the same. */
+/** Adds only comments, so the config's meaning is unchanged. */
 export function annotate(config: string, replayed: Replay): string {
   const setters = settersByLine(config, replayed);
   return config
@@ -14,7 +14,7 @@ export function annotate(config: string, replayed: Replay): string {
     .join('\n');
 }
 
-/** Lines count from 1. Of several values on one line, Talos' own default counts last. */
+/** Maps each line number (from 1) to the layer that set its value. If a line has several values, any other layer wins over a Talos default. */
 export function settersByLine(config: string, replayed: Replay): ReadonlyMap<number, ConfigLayer> {
   const counter = new LineCounter();
   const documents = parseAllDocuments(config, { lineCounter: counter, keepSourceTokens: false });
@@ -29,7 +29,7 @@ export function settersByLine(config: string, replayed: Replay): ReadonlyMap<num
   return setters;
 }
 
-/** `class gpu (cluster.yaml:12)`. */
+/** Describes a layer, such as `patch of class gpu (cluster.yaml:12)`. */
 export function layerText(layer: ConfigLayer): string {
   switch (layer.kind) {
     case 'talos':
@@ -49,7 +49,7 @@ export function layerText(layer: ConfigLayer): string {
 
 interface Leaf {
   readonly path: readonly (string | number)[];
-  /** Of the line that takes the comment: for a block of text that of its key. */
+  /** An offset in the line that gets the comment. For a block scalar, this is the line of its key. */
   readonly offset: number;
 }
 

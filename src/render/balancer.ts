@@ -9,7 +9,7 @@ import { controlPlanes, wantedIp, type Cluster } from '../spec/model.ts';
 export const BALANCERS = ['haproxy', 'nginx'] as const;
 export type Balancer = (typeof BALANCERS)[number];
 
-/** The port of every Talos API server, for any port of the endpoint. */
+/** The port of the Kubernetes API server on each control plane, regardless of the endpoint's port. */
 const API_SERVER_PORT = 6443;
 
 export interface Backend {

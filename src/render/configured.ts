@@ -1,6 +1,6 @@
 /**
- * The machine configs that a cluster file renders to: for rules, checks and commands that must see a value at any place where it can be
- * written. None of these values is a secret, so no secret is needed. Each node's config is made once for a cluster.
+ * Renders machine configs without secrets, for rules, checks and commands that need a setting's effective value wherever it was written. Each
+ * node's config is cached per cluster.
  */
 import type { Finding } from '../spec/finding.ts';
 import { lintConfigs } from '../spec/lint/registry.ts';
@@ -11,7 +11,7 @@ import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { createRenderer, type Renderer } from './renderer.ts';
 
-/** `loadCluster` of the file alone, with the findings about its configs. */
+/** Like `loadCluster`, but adds the findings about the rendered configs. */
 export async function loadConfigured(options: LoadOptions): Promise<LoadResult> {
   const loaded = await loadCluster(options);
   const { understood } = loaded;
@@ -42,7 +42,7 @@ export function asConfigured(cluster: Cluster): Cluster {
   if (config === undefined) return cluster;
   const { cni, kubeProxy, pods, services } = config.kubernetes;
   const vip = config.vips.find((ip) => ip === cluster.endpoint.host) ?? cluster.network.vip ?? config.vips[0];
-  // No machine config has the CNI that Ichor installs.
+  // The CNI that Ichor installs does not appear in the machine config.
   const own = cluster.network.cni.kind === 'none' && cni.kind === 'none' ? cluster.network.cni : cni;
   const network = { ...cluster.network, cni: own, kubeProxy, pods, services, ...(vip !== undefined && { vip }) };
   const configured = { ...cluster, network };

@@ -1,14 +1,14 @@
-/** Documents that a person's patches delete as a whole. */
+/** Finds the documents that the user's patches delete. */
 import { fieldsOf, textField } from '../base/record.ts';
 import type { NodeSpec } from '../spec/model.ts';
 import { configValues } from '../talos/config-values.ts';
 
-/** Also of single fields. */
+/** True if any patch deletes a document or a field. */
 export function deletesAnything({ patches }: Pick<NodeSpec, 'patches'>): boolean {
   return patches.some(({ text }) => DELETES.test(text));
 }
 
-/** Without those that a later patch writes anew. */
+/** The deleted document kinds, except any that a later patch adds again. */
 export function deletedKinds(node: Pick<NodeSpec, 'patches'>): readonly string[] {
   if (!deletesAnything(node)) return [];
   const documents = node.patches.flatMap(({ text }) => configValues(text) ?? []).map(fieldsOf);

@@ -34,16 +34,16 @@ export function diskExpression(selector: DiskSelector): string {
     if (pattern !== undefined) terms.push(diskFieldExpression(field, pattern));
   }
   if (selector.name !== undefined) terms.push(diskPathExpression(selector.name));
-  // Without a transport it might be a device mapper target.
+  // A disk without a transport might be a device mapper target.
   terms.push('disk.transport != ""');
   if (selector.type !== undefined) terms.push(TYPE_EXPRESSIONS[selector.type]);
   if (selector.busPath !== undefined) terms.push(diskFieldExpression('bus_path', selector.busPath));
   return [...terms, '!disk.readonly', '!disk.cdrom'].join(' && ');
 }
 
-/** `machine.install.diskSelector`, or undefined where only CEL can say it and another way has to be found. */
+/** Converts a selector to `machine.install.diskSelector`. Returns undefined if only CEL can express it. */
 export function installDiskSelector(selector: DiskSelector): Fragment | undefined {
-  // Talos knows no `virtio` there and refuses `name` and CEL.
+  // `diskSelector` does not support `virtio`, `name` or CEL.
   if (selector.match !== undefined || selector.name !== undefined || selector.type === 'virtio') return undefined;
   const { size, model, serial, modalias, uuid, wwid, type, busPath } = selector;
   return compact({ size, model, serial, modalias, uuid, wwid, type, busPath });

@@ -1,4 +1,4 @@
-/** Lets patches set etcd by fields or by documents, and gives the config one form, as Talos 1.15 demands. */
+/** Lets patches configure etcd with fields or documents, and converts the result to a single format, as Talos 1.15 requires. */
 import { compareVersions } from '../catalog/version.ts';
 import { configValues } from '../talos/config-values.ts';
 import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
@@ -20,7 +20,10 @@ export function etcdFormForPatch(documents: Documents, patch: string, talos: str
   return converted(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
 }
 
-/** Documents, as talosctl 1.15 writes them. Early pre-releases lack them, so those get them only from a patch. */
+/**
+ * Converts etcd settings to documents, as talosctl 1.15 writes them. Early pre-releases lack these documents, so a pre-release gets them only
+ * if a patch uses one.
+ */
 export function finalEtcdForm(documents: Documents, talos: string): Documents {
   if (!takesEtcdDocuments(talos)) return documents;
   const isPatched = documents.some(({ documentKind }) => isEtcdKind(documentKind));

@@ -1,4 +1,4 @@
-/** A page beside exported machine configs: how to run the cluster with talosctl alone. Has no secret. */
+/** The README for exported machine configs, which explains how to run the cluster with talosctl alone. It contains no secrets. */
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { controlPlanes, wantedIp } from '../spec/model.ts';
 import { shellWord } from '../base/shell-word.ts';

@@ -1,4 +1,7 @@
-/** Older fields whose form in Talos 1.14 depends on the config that their patch meets, which a migration of the patch alone cannot know. */
+/**
+ * Adapts legacy fields whose Talos 1.14 equivalent depends on the config being patched. Migrating the patch in isolation cannot handle these
+ * fields.
+ */
 import { parseAllDocuments, stringify } from 'yaml';
 import { fieldsOf } from '../base/record.ts';
 import type { WriteContext } from '../talos/values/write.ts';
@@ -8,18 +11,18 @@ import { plainObjectOf } from '../talos/values/plain.ts';
 const SCHEDULING = ['allowSchedulingOnControlPlanes', 'allowSchedulingOnMasters'];
 const TAINT = 'node-role.kubernetes.io/control-plane';
 
-/** The same text where the patch has none of them. */
+/** Returns the text unchanged if no field needs adapting. */
 export function fittedPatch(text: string, met: readonly ConfigDocument[], context: WriteContext): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
   const documents = [...parseAllDocuments(text)];
   const legacy = documents.find((document) => document.errors.length === 0 && !document.has('kind'));
   if (legacy === undefined) return text;
   const { machine, cluster } = fieldsOf(legacy.toJS());
-  // They become the deletion of a taint, which Talos refuses where there is none: on a worker, and after `scheduling: true`.
+  // These fields migrate to a taint deletion, which Talos rejects if the taint is absent: on a worker, or with `scheduling: true`.
   const needless = SCHEDULING.filter((key) => fieldsOf(cluster)[key] === true && lacksTaint(met, context)).map(
     (key) => ['cluster', key],
   );
-  // Every node has the name that the file gives it.
+  // The hostname always comes from the cluster file.
   if (fieldsOf(fieldsOf(machine)['features'])['stableHostname'] === true)
     needless.push(['machine', 'features', 'stableHostname']);
   const install = installChange(fieldsOf(machine)['install'], met);
@@ -35,7 +38,7 @@ function lacksTaint(met: readonly ConfigDocument[], context: WriteContext): bool
   return node !== undefined && !(TAINT in fieldsOf(fieldsOf(plainObjectOf(node, context))['taints']));
 }
 
-/** A whole UnattendedInstallConfig needs a disk selector; a change of the one that is there does not. */
+/** A new UnattendedInstallConfig needs a disk selector, but a patch to an existing one does not. */
 function installChange(install: unknown, met: readonly ConfigDocument[]): string | undefined {
   const { image, wipe, ...others } = fieldsOf(install);
   const isThere = met.some(({ documentKind }) => documentKind === 'UnattendedInstallConfig');

@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import type { Fragment } from './setting.ts';
 
 export function renderFragments(fragments: readonly Fragment[]): string {
-  // JSON-like scalars: every string quoted, so that no reader of YAML 1.1 takes one for something else.
+  // Quote every string, so that a YAML 1.1 parser cannot mistake it for another type.
   return fragments
     .map((fragment) =>
       stringify(fragment, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 }),

@@ -1,6 +1,6 @@
 /**
- * What a node's image needs of its machine config: modules and sysctls of its hardware, and all that features with an extension ask for.
- * An extension's service waits for its document and keeps the boot from ending without it, so that these go where the image goes.
+ * The machine config that a node's image depends on: hardware modules and sysctls, and the settings of features with an extension. An
+ * extension service blocks the boot until its document exists, so these settings must accompany the image.
  */
 import { tablesOf } from '../catalog/versions.ts';
 import type { Feature } from '../spec/model.ts';
@@ -10,7 +10,7 @@ import type { Fragment } from './setting.ts';
 import { featureSettings } from './settings/features.ts';
 import { hardwareSettings } from './settings/hardware.ts';
 
-/** In the words of the Talos version that is to read them. Holds secrets. */
+/** Returns fragments in the config format of `talos`. They contain secrets. */
 export function imageNeeds(input: RenderInput, talos: string): readonly Fragment[] {
   const { cluster, image, features } = input;
   const node = { ...input.node, talos };
@@ -22,7 +22,7 @@ export function imageNeeds(input: RenderInput, talos: string): readonly Fragment
   ].flatMap(({ fragments }) => fragments);
 }
 
-/** On any node: its RuntimeClass comes with the control planes' configs, even if only workers have the runtime. */
+/** Checks every node, because a RuntimeClass is part of the control plane configs even if only workers have the runtime. */
 function bringsExtension({ cluster }: RenderInput, { name, nodes }: Feature): boolean {
   return cluster.nodes.some(
     (node) =>

@@ -5,10 +5,7 @@
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { shellWord } from '../base/shell-word.ts';
 
-/**
- * Formats with a front matter that lists the paths of the page: GitHub Copilot's `.instructions.md`, or a rule of Cursor; AGENTS.md has
- * none.
- */
+/** The output formats. Copilot's `.instructions.md` and Cursor rules have front matter listing the paths they apply to; AGENTS.md has none. */
 export const READERS = ['agents', 'copilot', 'cursor'] as const;
 export type Reader = (typeof READERS)[number];
 
@@ -16,7 +13,7 @@ export interface InstructionsRequest {
   readonly cluster: Cluster;
   /** Globs from the root of the repository. */
   readonly paths: readonly string[];
-  /** Where commands are run, from the root; absent: there. */
+  /** The folder to run commands in, relative to the repository root. Defaults to the root. */
   readonly folder?: string;
   extensionsOf(node: NodeSpec): readonly string[];
 }
@@ -76,7 +73,7 @@ function nodeRows({ cluster, extensionsOf }: InstructionsRequest): readonly stri
   return [...rows].map(([kind, names]) => `| ${names.join(', ')} | ${kind} |`);
 }
 
-/** For a file of its own. */
+/** Adds the front matter that a standalone file needs. */
 export function withFrontMatter(text: string, reader: Reader, { cluster, paths }: InstructionsRequest): string {
   const globs = paths.join(',');
   switch (reader) {
@@ -89,7 +86,7 @@ export function withFrontMatter(text: string, reader: Reader, { cluster, paths }
   }
 }
 
-/** The file with the current page; undefined when no part of it is ours. Text that people wrote around it stays. */
+/** Replaces the generated section and keeps the text around it. Returns undefined if the file has no such section. */
 export function replaceInstructions(file: string, text: string): string | undefined {
   const begin = file.indexOf(BEGIN);
   const end = file.indexOf(END, begin);

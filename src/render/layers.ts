@@ -1,6 +1,6 @@
 /**
- * The layers that a node's machine config is made of, in order: Talos' own generated config, what each part of the spec asks for, the
- * person's patches from cluster to node (docs/design/02). Pure data; merging is `render.ts`, origins are `provenance.ts`.
+ * The layers of a node's machine config, in order: Talos' generated config, the spec's settings, and the user's patches from cluster level to
+ * node level (docs/design/02). This is pure data; see `render.ts` for merging and `provenance.ts` for origins.
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { tablesOf, type TalosMinor } from '../catalog/versions.ts';
@@ -30,7 +30,7 @@ export interface RenderInput {
   readonly image: NodeImage;
   /** All of the cluster's features, with secrets or samples in place of references. */
   readonly features: readonly ResolvedFeature[];
-  /** With what features hold back from a node that comes up. */
+  /** Whether to include the settings that features hold back during a node's bring-up. */
   readonly hasHeldBack?: boolean;
   /** Settings to write as fields of the first document, although this Talos has a document for them. */
   readonly legacyFields?: readonly LegacyField[];
@@ -70,7 +70,7 @@ export function generateInput(cluster: Cluster, node: NodeSpec, bundle: SecretsB
   };
 }
 
-/** The further settings of the spec, in the order of application; only settings that have an effect. */
+/** The spec's remaining settings, in the order they are applied. Empty settings are omitted. */
 export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Setting[] {
   const { cluster, node, image, legacyFields = [] } = input;
   const formOf = (field: LegacyField): TalosMinor => (legacyFields.includes(field) ? '1.11' : minor);
@@ -90,14 +90,14 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
   return settings.filter((setting) => setting.fragments.length > 0);
 }
 
-/** Such a document may name a link by its alias, which only the documents have. */
+/** A link document may refer to an alias, and aliases exist only in the document format. */
 function hasLinkDocuments(node: NodeSpec): boolean {
   return node.patches.some(({ text }) =>
     [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => isLinkKind(kind)),
   );
 }
 
-/** Extra mounts of the kubelet need `machine.kubelet` in the place of its document. Without an image there, Talos would run a version of its own choice. */
+/** Extra kubelet mounts need `machine.kubelet` instead of KubeletConfig. The image must then be set there, or Talos picks its own version. */
 function kubeletImageSetting(node: NodeSpec, minor: TalosMinor): Setting {
   const isDeleted = isAtLeastMinor(minor, '1.14') && deletedKinds(node).includes('KubeletConfig');
   const image = kubeletImage({ kubernetes: node.kubernetes.replace(/^v/, '') });
@@ -120,8 +120,8 @@ function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {
 }
 
 /**
- * Everything by which the API of Talos and of Kubernetes may be called: the VIP and an endpoint outside are on no node's links, so that
- * Talos would not put them into its certificates by itself.
+ * The extra SANs for the Talos and Kubernetes APIs. The VIP and an external endpoint are not node addresses, so Talos would not add them
+ * itself.
  */
 function certificateNames(cluster: Cluster, node: NodeSpec): readonly string[] {
   const shared =

@@ -1,4 +1,4 @@
-/** Which settings a config has as fields of its first document, where Talos 1.12 and later also have documents. */
+/** Detects settings that a config has as v1alpha1 fields although Talos 1.12 and later have documents for them. */
 import { fieldsOf, textField } from '../base/record.ts';
 import { endsDefaultDhcp } from '../talos/effective/entries.ts';
 import { valueAt } from '../talos/effective/words.ts';
@@ -6,7 +6,10 @@ import { valueAt } from '../talos/effective/words.ts';
 /** Settings that Talos 1.12 and later take as fields and as documents. Other tools still write the fields. */
 export type LegacyField = 'interfaces' | 'nameservers' | 'time';
 
-/** `documents`: all of a config, as plain data. Links count only if no document configures one: the two forms do not mix. */
+/**
+ * `documents` is a whole config as plain data. `interfaces` is reported only if there are no link documents, because the two formats cannot be
+ * mixed.
+ */
 export function legacyFieldsIn(documents: readonly unknown[]): readonly LegacyField[] {
   const machine = documents.map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'];
   const has = (...path: readonly string[]): boolean => {

@@ -1,7 +1,7 @@
 /**
- * Patches in the words of Talos before 1.14. From then on a field such as `machine.kubelet` is refused beside the document that has taken its place,
- * and every generated config has these documents. So the patch is applied as documents: `talos:` can be raised and the patches stay, and nodes that
- * came up with an older version are compared in its words.
+ * Migrates patches written for Talos before 1.14. Since 1.14, a field such as `machine.kubelet` conflicts with the document that replaces it,
+ * and every generated config has those documents. Applying such patches as documents lets users raise `talos:` without editing them. Nodes
+ * installed with an older version are compared in that version's format.
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
@@ -14,20 +14,20 @@ import type { WriteContext } from '../talos/values/write.ts';
 import { deletedKinds, deletesAnything } from './deleted-documents.ts';
 import { fittedPatch } from './fitted-patch.ts';
 
-/** A field of a patch, and the kinds of the documents that can take it over. */
+/** A patch field, and the document kinds that can replace it. */
 export interface MovedField {
   /** `machine.env` */
   readonly path: string;
   readonly kinds: readonly string[];
 }
 
-/** For fields that Talos takes in both forms: whether to write it as a document. Undefined: as the rest of its patch. */
+/** Decides whether to write a field as a document, if Talos accepts both formats. Undefined treats the field like the rest of its patch. */
 export type FormChoice = (field: MovedField) => boolean | undefined;
 
 interface NewWords {
   readonly text: string;
   readonly fields: readonly MovedField[];
-  /** Paths of the fields of which a part is lost in their documents. */
+  /** Paths of the fields that lose data when migrated to documents. */
   readonly lossy: readonly string[];
 }
 
@@ -41,7 +41,10 @@ export class OlderPatches {
     this.#talos = talos;
   }
 
-  /** `met`: the documents that the patch meets. Without one in its way it stays as it is written. Undefined: nothing in it is for this node. */
+  /**
+   * Converts a patch to fit `met`, the documents it is applied to. A patch without conflicts is unchanged. Returns undefined if nothing in the
+   * patch applies to this node.
+   */
   inWordsOf(
     written: string,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
@@ -50,7 +53,7 @@ export class OlderPatches {
   ): string | undefined {
     if (!isAtLeastMinor(this.#context.minor, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
     const text = fittedPatch(written, met, this.#context);
-    // Who deletes something means to keep the older words, wherever Talos takes them.
+    // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
     const keepsWords = deletesAnything({ patches });
     const deleted = deletedKinds({ patches });
     const { text: whole, fields, lossy } = this.#read(text, []);
@@ -58,7 +61,7 @@ export class OlderPatches {
     const isOpen = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
     const isReplaced = (field: MovedField): boolean =>
       isOpen(field) && field.kinds.some((kind) => kind.startsWith('Kube') && present.includes(kind));
-    // Any other field moves alone, and only where Talos would refuse it: beside a document of the config, or of a later patch that moves as a whole.
+    // Other fields are migrated one by one, and only if they conflict with a document in the config or in a later, fully migrated patch.
     const coming = (): readonly string[] =>
       patches
         .map((patch) => this.#read(patch.text, []).fields)
@@ -67,7 +70,7 @@ export class OlderPatches {
       isOpen(field) &&
       !lossy.includes(field.path) &&
       [...present, ...coming()].some((kind) => excludesField(kind, field.path));
-    // A worker ignored what it found there of the API server, and refuses the documents of it.
+    // A worker ignores the legacy API server fields, but rejects the equivalent documents.
     const isDivided = !keepsWords && role === 'worker' && divideByRole(whole).controlPlanes !== '';
     const isMigrated = isDivided || (!keepsWords && fields.some(isReplaced));
     const staying = fields.filter(
@@ -108,15 +111,15 @@ function newWords(text: string, talos: string, except: readonly string[]): NewWo
       lossy: notices.map(({ path }) => path).filter((path) => PARTLY_MOVED.includes(path)),
     };
   } catch (reason) {
-    // What is wrong with it is said when it is applied.
+    // An invalid patch is reported later, when it is applied.
     if (reason instanceof IchorError) return { text, fields: [], lossy: [] };
     throw reason;
   }
 }
 
-/** A notice about one of these says that a setting in it is dropped. It is better refused than lost. */
+/** A migration notice for these fields means that a setting would be dropped. A rejected patch is better than a lost setting. */
 const PARTLY_MOVED = ['machine.install', 'cluster.discovery'];
-/** Switched off, it would become the deletion of the document that has the name of the node. */
+/** Never migrated: `false` would delete the document that holds the node's hostname. */
 const STABLE_HOSTNAME = 'machine.features.stableHostname';
 const SINCE = '1.14';
 const OLDEST = 'v1.11';

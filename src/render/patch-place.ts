@@ -1,4 +1,4 @@
-/** Finds the place of a config value in a person's patch. */
+/** Finds the source position of a config value in a user's patch. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { TalosMinor } from '../catalog/versions.ts';
 import type { Patch } from '../spec/model.ts';
@@ -15,7 +15,7 @@ export interface PatchedDocument {
   readonly name?: string;
 }
 
-/** For YAML in the cluster file its path there; for a text or file the line in it. */
+/** Locates the value by path for inline YAML in the cluster file, and by line for a text or file patch. */
 export function placeInPatch(
   { origin: { where }, written }: Patch,
   path: Path,
@@ -27,7 +27,7 @@ export function placeInPatch(
   return { file: where.file, line: where.line + line - 1, column: where.column + column - 1 };
 }
 
-/** Reads the patch once, when the first place is asked for. */
+/** Returns a position lookup that parses the patch once, on first use. */
 export function placesIn(
   patch: Patch,
   minor: TalosMinor,

@@ -1,4 +1,4 @@
-/** Finds the reasons why a patch cannot be read: every key that its Talos does not have, each at its place and with the nearest known one. */
+/** Reports each patch key that the node's Talos version does not know, with its position and the closest valid key. */
 import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { NodeSpec, Patch } from '../spec/model.ts';
@@ -6,11 +6,11 @@ import { decodeDocuments } from '../talos/documents/decode.ts';
 import { pathText } from '../talos/documents/finding.ts';
 import { placeInPatch } from './patch-place.ts';
 
-/** Empty for a patch that can be read, and for one that is refused for another reason than its keys. */
+/** Returns nothing if the patch is valid, or is invalid for a reason other than its keys. */
 export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding[] {
   return decodeDocuments(patch.text, node.talos).problems.flatMap((problem) => {
     const key = problem.path.at(-1);
-    // `$patch: delete` is a word of patches, which documents do not have.
+    // `$patch: delete` is a patch directive, not a document key.
     if (typeof key !== 'string' || key.startsWith('$')) return [];
     const where = placeInPatch(patch, problem.path, problem.position);
     return [

@@ -24,7 +24,7 @@ export type ConfigLayer =
 
 export interface TraceStep {
   readonly layer: ConfigLayer;
-  /** After the layer; undefined: the layer removed it. */
+  /** The value after the layer, or undefined if the layer removed it. */
   readonly value: PlainValue | undefined;
 }
 
@@ -50,11 +50,14 @@ export interface Replay {
 interface Snapshot {
   readonly layer: ConfigLayer;
   readonly documents: readonly Document[];
-  /** For a patch: the place of the value in it. */
+  /** Finds a value's source position. Set only for patch layers. */
   readonly placeOf?: ReturnType<typeof placesIn>;
 }
 
-/** `machine.install.image`, `HostnameConfig.hostname`, `UserVolumeConfig/data.provisioning.maxSize`, `cluster.apiServer.certSANs[0]`. */
+/**
+ * Traces the value at a path such as `machine.install.image`, `HostnameConfig.hostname`, `UserVolumeConfig/data.provisioning.maxSize` or
+ * `cluster.apiServer.certSANs[0]`.
+ */
 export function explainPath(input: RenderInput, path: string): PathExplanation {
   return explainIn(replay(input), path);
 }
@@ -120,7 +123,7 @@ function traceOf(
   let before: PlainValue | undefined;
   for (const { layer, documents, placeOf } of snapshots) {
     const found = valueAt(documents.find((candidate) => isNamed(candidate, document))?.value, path);
-    // Talos writes a field that is empty or leaves it out: neither is a value that somebody set.
+    // Talos may write or omit an empty field, so treat both as unset.
     const value = isEmpty(found) ? undefined : found;
     if (!isSame(before, value)) trace.push({ layer: placed(layer, placeOf?.(document, path)), value });
     before = value;
@@ -132,7 +135,7 @@ function placed(layer: ConfigLayer, where: SourcePosition | undefined): ConfigLa
   return layer.kind === 'patch' && where !== undefined ? { ...layer, origin: { ...layer.origin, where } } : layer;
 }
 
-/** The place in the spec: the deepest key on the way that the file sets, the node's own before the cluster's. */
+/** Attributes a setting to the deepest key on its path that the file sets, preferring node keys to cluster keys. */
 function specLayer(cluster: Cluster, node: NodeSpec, from: readonly string[]): ConfigLayer {
   const own = from[0] === 'nodes' ? from : ['nodes', node.name, ...from.slice(-1)];
   const places = [...prefixes(own).filter((path) => path.length > 2), ...prefixes(from)];
@@ -205,7 +208,7 @@ function unknownPath(values: readonly PlainValue[], rest: string, whole: string)
     hint:
       keys.length === 0
         ? `There is nothing below ${whole.slice(0, whole.length - rest.length).replace(/\.$/, '')}.`
-        : `There it has ${keys.slice(0, 30).join(', ')}.`,
+        : `The keys at that level are ${keys.slice(0, 30).join(', ')}.`,
   });
 }
 

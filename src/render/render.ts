@@ -1,13 +1,13 @@
 /**
- * From the wanted cluster to the machine config of one node: pure, the same text for the same input. Everything that Talos would lose or
- * double on the way is said.
+ * Renders one node's machine config from the cluster spec. The same input always gives the same text. Values that Talos would drop or
+ * duplicate in the merge are reported.
  */
 import type { RenderInput } from './layers.ts';
 import { createRenderer, type RenderedNode } from './renderer.ts';
 
 export type { RenderedNode } from './renderer.ts';
 
-/** One node for itself; `createRenderer` shares between nodes what they have in common, with the same result. */
+/** Renders a single node. `createRenderer` gives the same result, but shares work between nodes. */
 export function renderNode({ node, image, ...shared }: RenderInput): RenderedNode {
   return createRenderer(shared).render(node, image);
 }

@@ -34,19 +34,19 @@ export interface RenderedNode {
   readonly talos: string;
   /** All documents in Talos' own canonical form. Holds the cluster's secrets. */
   readonly config: string;
-  /** The same with what features hold back from a node that comes up; absent where nothing is. */
+  /** The config including the settings that features hold back during bring-up. Absent if nothing is held back. */
   readonly released?: string;
-  /** What a node must have before it may run `released`. */
+  /** The conditions that a node must meet before it may run `released`. */
   readonly gates?: readonly FeatureGate[];
   readonly documents: readonly Document[];
-  /** The trees that `config` is the text of. */
+  /** The YAML trees from which `config` is written. */
   readonly trees: readonly Emittable[];
   /** The settings of the whole config. */
   readonly effective: EffectiveConfig;
   readonly warnings: readonly string[];
-  /** Parts of it that are newer than this Ichor and carried along unchecked. */
+  /** Reports settings that are newer than this Ichor and are passed through unchecked. */
   readonly notices: readonly ConfigFinding[];
-  /** Of this config, what the node's image needs, in the words of the Talos version that runs there. Holds secrets. */
+  /** Returns the settings that the node's image depends on, in the config format of `talos`. They contain secrets. */
   readonly imageNeeds: (talos: string) => readonly Fragment[];
 }
 
@@ -55,15 +55,15 @@ export interface RendererInput {
   readonly bundle: SecretsBundle;
   /** All of the cluster's features, with secrets or samples in place of references. */
   readonly features: readonly ResolvedFeature[];
-  /** With what features hold back from a node that comes up. */
+  /** Whether to include the settings that features hold back during a node's bring-up. */
   readonly hasHeldBack?: boolean;
 }
 
-/** Where Talos takes a setting in two forms: which one to write. Default: as for a new node. */
+/** Chooses the format of settings that Talos accepts as fields or as documents. The default is the format for a new node. */
 export interface Forms {
-  /** For the fields of patches. */
+  /** Chooses the format of each patch field. */
   readonly asDocument?: FormChoice | undefined;
-  /** For the keys of the file. */
+  /** Cluster file settings to write as v1alpha1 fields. */
   readonly legacyFields?: readonly LegacyField[];
 }
 
@@ -85,10 +85,10 @@ export function createRenderer(input: RendererInput): Renderer {
   };
 }
 
-/** Fragments that only one node has would pile up: beyond this many, further ones are not kept. */
+/** Size limit of the fragment cache, which would otherwise fill up with fragments used by a single node. */
 const MOST_FRAGMENTS = 512;
 
-/** The nodes of one Talos version. */
+/** Renders the nodes of one Talos version. */
 class TalosRenderer {
   readonly #input: RendererInput;
   readonly #patcher: Patcher;
@@ -103,7 +103,7 @@ class TalosRenderer {
   constructor(input: RendererInput, talos: string) {
     this.#input = input;
     this.#variables = variablesIn(input.features);
-    // The spec's own layers must not lose what they do not repeat: `keepSelectors`.
+    // `keepSelectors` stops a layer from dropping a selector that it does not repeat.
     this.#patcher = createPatcher(talos, { keepSelectors: true, shared: this.#shared });
     this.#older = new OlderPatches(talos, this.#patcher.context);
   }
@@ -147,7 +147,7 @@ class TalosRenderer {
       config,
       ...(isWhole ? {} : { released: this.render(node, image, forms, true).config, gates }),
       notices: noticesOf(config, node.talos),
-      // Most callers want the text alone.
+      // Computed lazily, because most callers need only the text.
       get documents() {
         return plainDocuments(all, writing);
       },
@@ -175,7 +175,7 @@ class TalosRenderer {
     return base;
   }
 
-  /** One of the person's patches. Those of a class or of the cluster reach many nodes. */
+  /** Loads a user patch. Class and cluster patches are cached, because many nodes share them. */
   #loaded(text: string, { origin }: Patch): LoadedPatch {
     if (origin.layer.kind === 'node') return this.#patcher.load(text);
     const known = this.#patches.get(text);
@@ -203,13 +203,13 @@ class TalosRenderer {
   }
 }
 
-/** A stage of the config: after the keys of the file, and then after each patch. */
+/** A snapshot of the config, taken after the file's settings and after each patch. */
 interface Step {
   readonly source: string | Patch;
   readonly documents: readonly ConfigDocument[];
 }
 
-/** Each patch meets the config that the steps before have left, not the one that Talos would generate. */
+/** The error for a JSON patch on a multi-document config. It names each document's source, because earlier steps may have added documents. */
 function severalDocuments(base: readonly ConfigDocument[], steps: readonly Step[], talos: string): IchorError {
   const brought = new Map(base.map(({ documentKind }) => [documentKind, 'Talos itself']));
   for (const { source, documents } of steps)
@@ -224,7 +224,7 @@ function severalDocuments(base: readonly ConfigDocument[], steps: readonly Step[
   });
   return new IchorError(
     'invalid-input',
-    `Talos ${talos} takes a JSON patch (RFC 6902) for a config of one document only, and by then there are others: ${listed.join('; ')}`,
+    `Talos ${talos} takes a JSON patch (RFC 6902) for a config of one document only, but this config already has others: ${listed.join('; ')}`,
     { hint: 'Write it as a strategic merge: the part of the config that is to change, as YAML.' },
   );
 }
@@ -233,7 +233,7 @@ function textOf(fragments: Setting['fragments']): string {
   try {
     return JSON.stringify(fragments);
   } catch {
-    // Only big numbers are refused; a replacer for them makes all others ten times as slow.
+    // Only bigints make the first attempt throw. Always passing a replacer would be ten times as slow.
     return JSON.stringify(fragments, numbersApart);
   }
 }
@@ -242,7 +242,7 @@ function numbersApart(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' ? { bigint: String(value) } : value;
 }
 
-/** Runs a step of one of the person's patches. A refusal names the patch's place and the node. */
+/** Runs `step` for a user patch, and adds the patch's position and the node to any error. */
 export function atPatch<Result>(patch: Patch, node: NodeSpec, step: () => Result): Result {
   const { where } = patch.origin;
   try {

@@ -7,10 +7,10 @@ import type { Setting } from './setting.ts';
 
 type Path = readonly (string | number)[];
 
-/** `links` holds Talos' own words, which only Talos' tables can judge. */
+/** The sections of a `links` entry that hold raw Talos keys, which only Talos' tables can validate. */
 const PARTS = [[], ['bond'], ['bridge'], ['wireguard']];
 
-/** How other network tools call what has another name here. */
+/** Maps keys used by other network tools to their equivalents here. */
 const MEANT: Readonly<Record<string, string>> = {
   id: 'vlanId',
   vlan: 'vlanId',
@@ -50,7 +50,7 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
   });
 }
 
-/** The longest end of the path that the file has below one of the node's links or VLANs. */
+/** Finds the position of the longest suffix of `path` that exists under one of the node's links or VLANs. */
 function placeInLinks(cluster: Cluster, node: NodeSpec, path: Path): SourcePosition | undefined {
   for (const start of path.keys())
     for (const [index, { vlans }] of node.links.entries())

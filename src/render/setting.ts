@@ -1,16 +1,16 @@
 /**
- * A setting: what one part of the spec asks of the machine config, as the Talos documents or v1alpha1 fragments that say it for the
- * node's version. Settings are merged into the generated config like patches, before the person's own.
+ * A setting is one part of the spec, rendered as Talos documents or v1alpha1 fragments for the node's version. Settings are merged into the
+ * generated config like patches, before the user's patches.
  */
 
 /** A plain Talos document (`apiVersion`, `kind`, …) or a fragment of the legacy one (`machine`, `cluster`). Key order is kept. */
 export type Fragment = Readonly<Record<string, unknown>>;
 
 export interface Setting {
-  /** Where in the spec it comes from, keys from the root: `['nodes', 'cp-1', 'address']`. */
+  /** The setting's path in the spec, such as `['nodes', 'cp-1', 'address']`. */
   readonly from: readonly string[];
   readonly fragments: readonly Fragment[];
-  /** Of this node alone (its name, its address): not worth looking up among those of other nodes. */
+  /** True if the setting is unique to this node (its name or address), and so is not worth caching. */
   readonly isOwn?: true;
 }
 

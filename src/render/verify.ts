@@ -1,6 +1,6 @@
 /**
- * Checks a node's rendered config by Talos' own rules before it is sent anywhere: settings that this release refuses on such a machine, and
- * values that nobody filled in. Each finding has the place where the value was set.
+ * Validates a rendered config before it is sent. Reports settings that this Talos release rejects on the node's platform, and unfilled
+ * placeholders. Each finding points to where the value was set.
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { RuleId } from '../reference/rules/rules.ts';
@@ -42,7 +42,7 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   ];
 }
 
-/** The part of `verifyNode` that checks values alone, and costs next to nothing where there is nothing to find. */
+/** Runs only the placeholder check of `verifyNode`, which is very cheap if there are no placeholders. */
 export function unfilledValues(input: RenderInput, rendered: RenderedNode): readonly Finding[] {
   return unfilledOf(input, rendered, new Places(input));
 }
@@ -96,14 +96,14 @@ class Places {
 
   of({ document, path, clash }: ConfigFinding): { readonly where?: SourcePosition } {
     if (document === undefined) return {};
-    // Ichor writes documents; the older field beside one comes from a person.
+    // Ichor writes documents, so a conflicting legacy field must come from the user.
     const older = clash === undefined ? undefined : this.where({ kind: 'v1alpha1' }, clash);
     if (older !== undefined) return { where: older };
     const where = this.where({ kind: document.kind, ...(document.name === '' ? {} : { name: document.name }) }, path);
     return where === undefined ? {} : { where };
   }
 
-  /** The place of the value, or, where it is missing, of the nearest parent that somebody set. */
+  /** The source position of the value or, if the value is missing, of its nearest parent that was set. */
   where(document: DocumentName, path: Path): SourcePosition | undefined {
     this.#replay ??= replay(this.#input);
     for (let length = path.length; length >= 0; length -= 1) {
@@ -115,7 +115,7 @@ class Places {
     return undefined;
   }
 
-  /** The line of the patch, not only the patch. */
+  /** Finds the exact line within the patch. */
   #inPatch(document: DocumentName, path: Path): SourcePosition | undefined {
     const { documents } = createPatchReader()(this.#input.node);
     const same = documents.filter(({ kind, name }) => kind === document.kind && name === document.name);

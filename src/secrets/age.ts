@@ -1,4 +1,4 @@
-/** Whole-file age encryption. The library is loaded with the first file, since most commands touch none. */
+/** Whole-file age encryption. The library is loaded lazily, since most commands do not need it. */
 import type { Encrypter } from 'age-encryption';
 import { IchorError, messageOf } from '../base/errors.ts';
 import type { Identities } from './identities.ts';
@@ -28,7 +28,7 @@ export async function encryptAge(content: Uint8Array | string, options: AgeEncry
   return options.armor === true ? new TextEncoder().encode(armor.encode(file)) : file;
 }
 
-/** For files that need not fit into memory. */
+/** Encrypts a stream, for files that may not fit in memory. */
 export async function encryptAgeStream(
   chunks: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
@@ -50,7 +50,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
     } catch (cause) {
       // The user may have given the identity by mistake: only text that looks public is quoted.
       const shown = /^(?:age1|ssh-)/.test(recipient) ? `"${recipient}"` : 'a text that does not begin with age1';
-      throw new IchorError('invalid-input', `${shown} is no age recipient that can be used here`, {
+      throw new IchorError('invalid-input', `${shown} is not a supported age recipient`, {
         hint: 'Recipients begin with age1; SSH keys and plugins are not supported.',
         cause,
       });
@@ -76,7 +76,7 @@ export async function decryptAge(file: Uint8Array, identities: readonly string[]
   }
 }
 
-/** For binary files that need not fit into memory. Throws when no identity fits, and where the file is damaged. */
+/** Decrypts a binary stream, for files that may not fit in memory. Throws if no identity matches or the file is damaged. */
 export async function* decryptAgeStream(
   chunks: AsyncIterable<Uint8Array>,
   file: string,

@@ -1,6 +1,6 @@
 /**
- * What is wrong with a bundle before anything is built on it: keys that do not belong to their certificates, authorities that
- * have ended, secrets of the wrong size. Messages name the place in the bundle and never a value.
+ * Validates a bundle before use: mismatched keys and certificates, expired CAs, secrets of the wrong size. Messages name the field, never its
+ * value.
  */
 import { IchorError, messageOf, type SourcePosition } from '../base/errors.ts';
 import { inspectCertificate, keyMatchesCertificate, readCertificate } from '../pki/inspect.ts';
@@ -12,9 +12,9 @@ import { decodePem } from './bundle.ts';
 import { positionOf, readYaml } from './yaml-source.ts';
 
 export interface CheckBundleOptions {
-  /** Absent = what depends on the time is not looked at. */
+  /** If absent, validity periods are not checked. */
   readonly now?: Date;
-  /** Gives findings their place in the file. */
+  /** The bundle's source, used to give findings a position. */
   readonly source?: { readonly text: string; readonly file: string };
 }
 
@@ -37,8 +37,8 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
 }
 
 /**
- * The problems that `talosctl gen config --with-secrets` refuses (`Bundle.Validate`): not a key of another authority, nor a secret of the
- * wrong size.
+ * Throws on the problems that `talosctl gen config --with-secrets` rejects (`Bundle.Validate`). Mismatched keys and secrets of the wrong size
+ * pass.
  */
 export function refuseAsTalos(bundle: SecretsBundle, file: string): void {
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = bundle.secrets;
@@ -76,7 +76,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
     error(
       'secrets',
       'bundle-encryption-secret',
-      `holds secretboxencryptionsecret or aescbcencryptionsecret, exactly one; ${which}`,
+      `must hold exactly one of secretboxencryptionsecret and aescbcencryptionsecret; ${which}`,
     );
   }
   if (secretbox !== undefined && bytesOf(secretbox) !== 32) {
@@ -92,7 +92,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
   return problems;
 }
 
-/** talosctl does not look at this key: no API server starts with a damaged one. */
+/** talosctl does not check this key, but the API server cannot start if it is damaged. */
 export function refuseServiceAccountKey(bundle: SecretsBundle, file: string): void {
   const [problem] = checkServiceAccount(bundle);
   if (problem === undefined) return;
@@ -145,7 +145,7 @@ function checkLifetime(
   const day = (date: Date): string => date.toISOString().slice(0, 10);
   if (facts.notAfter.getTime() <= now.getTime()) {
     const hint = 'Rotate this authority; until then nothing that it signed is trusted.';
-    return [{ ...byRule('bundle-expired'), path, message: `ended on ${day(facts.notAfter)}`, hint }];
+    return [{ ...byRule('bundle-expired'), path, message: `expired on ${day(facts.notAfter)}`, hint }];
   }
   if (facts.notBefore.getTime() > now.getTime()) {
     const hint = 'Look at the clock of this machine, or of the one that made the bundle.';
@@ -153,7 +153,7 @@ function checkLifetime(
       {
         ...byRule('bundle-not-yet-valid'),
         path,
-        message: `begins only on ${day(facts.notBefore)}`,
+        message: `is not valid until ${day(facts.notBefore)}`,
         hint,
       },
     ];
@@ -163,7 +163,7 @@ function checkLifetime(
       {
         ...byRule('bundle-expires'),
         path,
-        message: `ends on ${day(facts.notAfter)}`,
+        message: `expires on ${day(facts.notAfter)}`,
         hint: 'Plan its rotation.',
       },
     ];
@@ -171,7 +171,7 @@ function checkLifetime(
   return [];
 }
 
-/** Length after decoding, or -1 for what is not base64 in the standard alphabet. */
+/** The decoded length, or -1 if the text is not standard base64. */
 function bytesOf(text: string): number {
   const bytes = Buffer.from(text, 'base64');
   return bytes.toString('base64') === text ? bytes.length : -1;

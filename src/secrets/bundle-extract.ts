@@ -1,6 +1,6 @@
 /**
- * A bundle taken out of what exists: a control plane's machine config (all forms from 1.11 to 1.15, and the `get machineconfig`
- * resource around it), a Kubernetes PKI folder, a Terraform state.
+ * Extracts a bundle from a control plane's machine config (formats 1.11 to 1.15, or the `get machineconfig` resource), a Kubernetes PKI folder
+ * or a Terraform state.
  */
 import { isRecord } from '../base/record.ts';
 import { join } from 'node:path';
@@ -16,23 +16,23 @@ export type Extraction =
   | { readonly kind: 'bundle'; readonly bundle: SecretsBundle }
   | {
       readonly kind: 'partial';
-      /** As in the config; undefined when it says none. */
+      /** The config's `machine.type`, if set. */
       readonly machineType: string | undefined;
-      /** Places of the bundle, for example `certs.os.key`. */
+      /** Bundle field paths, such as `certs.os.key`. */
       readonly found: readonly string[];
       readonly missing: readonly string[];
-      /** For the user: why, and where to find the rest. */
+      /** Tells the user why fields are missing and where to find them. */
       readonly explanation: string;
     };
 
-/** `file` is for messages. Nothing is invented: what the config does not hold is named. */
+/** Missing secrets are reported, never generated. `file` is used only in messages. */
 export function bundleFromMachineConfig(text: string, file: string): Extraction {
   const documents = readDocuments(text, file);
   const legacy = documents.find((document) => !('kind' in document)) ?? {};
   const machineType = textAt(legacy, 'machine', 'type');
   const found = new Map<string, string>();
   const put = (place: string, value: string | undefined): void => {
-    // Talos writes stars in place of secrets when it shows a config to those who may not see them.
+    // Talos replaces secrets with asterisks for clients that may not read them.
     if (value !== undefined && value !== '' && !/^\*+$/.test(value)) found.set(place, value);
   };
   takeLegacy(legacy, put);
@@ -61,7 +61,7 @@ export interface KubernetesPkiOptions {
   readonly bootstrapToken?: string;
 }
 
-/** The authorities and the service-account key of a folder like `/etc/kubernetes/pki`; what Talos needs besides is made new. */
+/** Reads the CAs and the service-account key from a folder like `/etc/kubernetes/pki`, and generates the remaining secrets. */
 export async function bundleFromKubernetesPki(folder: string, options: KubernetesPkiOptions): Promise<SecretsBundle> {
   const read = async (name: string): Promise<string> => {
     const text = await options.readFile(join(folder, name));
@@ -113,7 +113,7 @@ export function bundleFromTerraform(text: string, file: string): SecretsBundle {
     trustdinfo: secrets['trustdinfo'],
     certs: Object.fromEntries(certs.map(([name, pair]) => [name, renamed(pair, { cert: 'crt' })])),
   };
-  // JSON is YAML: the one reader of bundles checks shape and keys.
+  // JSON is valid YAML, so `parseBundle` can validate the shape and keys.
   return parseBundle(JSON.stringify(bundle), file);
 }
 

@@ -174,7 +174,7 @@ describe('a bundle that is loaded', () => {
     );
 
     expect(loaded?.warnings).toHaveLength(5);
-    expect(loaded?.warnings).toContainEqual(expect.stringContaining('certs.os.crt: ended on 2035-'));
+    expect(loaded?.warnings).toContainEqual(expect.stringContaining('certs.os.crt: expired on 2035-'));
     await expect(loadBundle(ending)).rejects.toThrow('certs.etcd.key: does not belong to the certificate beside it');
   });
 

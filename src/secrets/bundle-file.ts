@@ -1,6 +1,4 @@
-/**
- * The cluster's bundle on disk: loaded encrypted or not, made once and never made again, and encrypted before it touches the disk.
- */
+/** Loads and creates the cluster's bundle file. A new bundle never overwrites an existing one, and is encrypted before it is written. */
 import { basename } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import type { Random } from '../base/system.ts';
@@ -27,7 +25,7 @@ export interface LoadedBundle {
   readonly warnings: readonly string[];
 }
 
-/** How a new file is protected. Absent = the `.sops.yaml` above it; without one nothing is written. */
+/** How a new file is protected. The default comes from the nearest `.sops.yaml`; if there is none, nothing is written. */
 export type BundleProtection =
   | { readonly kind: 'recipients'; readonly recipients: readonly string[] }
   | { readonly kind: 'plaintext' };
@@ -76,10 +74,10 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
   return { ...loaded, warnings: [...loaded.warnings, ...ending] };
 }
 
-/** Rules that are no reason to refuse a bundle: it must be loaded to be repaired. */
+/** These findings do not stop a bundle from loading, since it must be loaded to be repaired. */
 const TIME_RULES: ReadonlySet<string> = new Set(['bundle-expired', 'bundle-not-yet-valid', 'bundle-expires']);
 
-/** As `loadBundle`, without the checks. Unless the text `isOnDisk`, `path` only names it. */
+/** Like `loadBundle`, without the checks. If `isOnDisk` is false, `path` is used only in messages. */
 export async function readBundle(text: string, options: LoadBundleOptions, isOnDisk = true): Promise<LoadedBundle> {
   const { path } = options;
   if (isSopsText(text)) {
@@ -105,7 +103,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
     path,
   );
-  // Some of its secrets may come from the environment while others are in the file.
+  // A bundle may mix secrets from the environment with literal ones.
   const isPlain = secretValuesOf(bundle).some((secret) => text.includes(secret));
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
@@ -128,9 +126,9 @@ function filledFrom(env: Readonly<Record<string, string | undefined>>, text: str
 
 /** A bundle that is not on the disk yet: if it is never used, no file is left that looks like a cluster's keys. */
 export interface BundleDraft {
-  /** `whole` rejects when it could not be written as asked. */
+  /** `whole` rejects if the bundle cannot be encrypted as requested. */
   readonly bundle: GrowingBundle;
-  /** Writes it; `refused` when there is a file by now, with any content. */
+  /** Writes the bundle. Throws `refused` if the file exists by now. */
   readonly keep: () => Promise<LoadedBundle>;
 }
 
@@ -156,7 +154,7 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
         : await encryptBundle(whole, encryption, { file: path, now: options.now, random: options.random }),
   }));
   const whole = written.then((draft) => draft.whole);
-  // A command that ends before it needs the bundle does not report its error.
+  // Avoid an unhandled rejection if the command ends without using the bundle.
   whole.catch(() => undefined);
   return {
     bundle: { draft: bundle.draft, whole },
@@ -196,7 +194,7 @@ async function encryptBundle(bundle: SecretsBundle, encryption: SopsEncryption, 
       'refused',
       `the encryption rule (${encryption.rule?.key ?? 'default'}) would leave secrets of ${context.file} in the clear`,
       {
-        hint: 'Let the rule in .sops.yaml for this file encrypt everything: remove encrypted_regex and its like there.',
+        hint: 'Let the rule in .sops.yaml for this file encrypt everything: remove encrypted_regex and similar options.',
       },
     );
   }

@@ -1,6 +1,6 @@
 /**
- * The key `ichor` of a bundle file: what a rotation adds to talosctl's format, whose readers ignore it. Each secret stands under the same
- * keys as in the bundle itself, so a SOPS rule that encrypts the bundle also encrypts these.
+ * The `ichor` key of a bundle file, which holds rotation state and which talosctl ignores. Secrets in it use the same key names as the main
+ * bundle, so the same SOPS rule encrypts both.
  */
 import { Document } from 'yaml';
 import { IchorError } from '../base/errors.ts';
@@ -16,7 +16,7 @@ import {
 
 const VERSION = 1;
 
-/** The place of each secret in a bundle. A CA has `crt` beside its `key`. */
+/** The path of each secret in a bundle. A CA also has `crt` next to its `key`. */
 export const PLACES: Readonly<Record<SecretName, readonly string[]>> = {
   'talos-ca': ['certs', 'os', 'key'],
   'trustd-token': ['trustdinfo', 'token'],

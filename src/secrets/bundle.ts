@@ -1,6 +1,6 @@
 /**
- * The secrets bundle as a file: read with positions, written as `talosctl gen secrets` writes it, and made new.
- * The shape itself is `talos/secrets-bundle.ts`; encryption and files are `bundle-file.ts`.
+ * Parses, writes and generates secrets bundles in the format of `talosctl gen secrets`. The type is in `talos/secrets-bundle.ts`; encryption
+ * and file access are in `bundle-file.ts`.
  */
 import { isRecord } from '../base/record.ts';
 import { IchorError } from '../base/errors.ts';
@@ -18,17 +18,20 @@ export interface GenerateBundleOptions {
   readonly talos: string;
   readonly now: Date;
   readonly random: Random;
-  /** Taken instead of a new one, as `talosctl gen secrets --kubernetes-bootstrap-token`. */
+  /** An existing token to use, like `talosctl gen secrets --kubernetes-bootstrap-token`. */
   readonly bootstrapToken?: string;
   /** Authorities that exist already, for example of a Kubernetes cluster that moves to Talos. */
   readonly certs?: Partial<SecretsBundle['certs']>;
-  /** RSA takes a second to make; a throwaway bundle may do with the older kind. Default: what the contract says. */
+  /** Defaults to the contract's algorithm. An RSA key takes a second to generate, so throwaway bundles can use ECDSA. */
   readonly serviceAccountKey?: 'rsa-4096' | 'ecdsa-p256';
 }
 
-/** A new bundle. Its service account key is an RSA key, which takes seconds to make on its own thread, and much can begin without it. */
+/**
+ * A bundle that is still being generated. Its RSA service-account key takes seconds on a background thread, and other work can start without
+ * it.
+ */
 export interface GrowingBundle {
-  /** With another key in its place: good for all but sending it to a machine. */
+  /** The bundle with a placeholder service-account key. Never send it to a machine. */
   readonly draft: SecretsBundle;
   readonly whole: Promise<SecretsBundle>;
 }
@@ -57,7 +60,7 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Growi
     encodePair(await createAuthority({ algorithm: 'ed25519', organization: 'talos', now, random }));
   const encryption = base64(random.bytes(32));
   const made = {
-    // The standard alphabet, as talosctl from 1.14.1 on writes it for every contract; nodes take it as an opaque string.
+    // Standard base64, as talosctl 1.14.1 and later write for every contract. Nodes treat the id as an opaque string.
     cluster: { id: base64(random.bytes(32)), secret: base64(random.bytes(32)) },
     secrets: {
       bootstraptoken: options.bootstrapToken ?? generateToken(random),
@@ -114,7 +117,7 @@ const SHAPE: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
   },
 };
 
-/** Reads a bundle in the clear. Keys that are not the bundle's own are errors with their place, as are missing ones. */
+/** Parses a plaintext bundle. Unknown and missing keys are errors with a source position. */
 export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle {
   const source = readYaml(text, file);
   const value: unknown = source.document.toJS();
@@ -157,7 +160,7 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
   };
 }
 
-/** The very bytes of `talosctl gen secrets` for these secrets, and after them what a rotation has noted. */
+/** Writes the exact bytes of `talosctl gen secrets`, followed by any rotation state. */
 export function renderBundle(bundle: SecretsBundle): string {
   const { cluster, secrets, trustdinfo, certs } = bundle;
   const lines = ['cluster:', ...entry(1, { id: cluster.id, secret: cluster.secret }), 'secrets:'];
@@ -217,7 +220,7 @@ function refuseForeignKeys(
       : Object.entries(shape).find(([name]) => name === key)?.[1];
     if (typeof known !== 'object' || known === null) {
       const names = Array.isArray(shape) ? shape : Object.keys(shape);
-      throw new IchorError('invalid-input', `${source.file}: "${here.join('.')}" is no key of a secrets bundle`, {
+      throw new IchorError('invalid-input', `${source.file}: "${here.join('.')}" is not a key of a secrets bundle`, {
         where: positionOf(source, here),
         hint: `Bundles hold only the bundle's own keys (here: ${names.join(', ')}); other secrets belong in a separate file.`,
       });
@@ -240,7 +243,7 @@ function base64(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('base64');
 }
 
-/** Talos' own reading of a contract: major 1, the minor counts, the patch does not. */
+/** Parses a version contract as Talos does: the major must be 1, and the patch is ignored. */
 function contractMinor(version: string): number {
   const match = /^v?1\.(\d+)(?:$|[.-])/.exec(version);
   if (match === null) {

@@ -1,4 +1,4 @@
-/** Of two commands that read a file at the same moment, the later one would write it without the change of the other. */
+/** Locks a file during a read-modify-write, so that concurrent commands do not lose each other's changes. */
 import { realpath } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -19,7 +19,7 @@ export async function changeAlone<Result>(path: string, work: () => Promise<Resu
 const LONGEST_WAIT_MS = 10_000;
 const LOOK_MS = 20;
 
-/** Undefined where no lock can be had: the change is worth more than the order. */
+/** Returns undefined if the lock cannot be acquired. The change then goes ahead unlocked instead of failing. */
 async function lockBeside(path: string): Promise<(() => Promise<void>) | undefined> {
   const clock = wallClock;
   const own = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
@@ -31,7 +31,7 @@ async function lockBeside(path: string): Promise<(() => Promise<void>) | undefin
       const lock = await tryFileLock(join(dirname(path), `.${basename(path)}.lock`), own, isGone);
       if (lock.kind === 'held') return lock.release;
     } catch (reason) {
-      // `refused`: many want it at once. Else the folder is not there yet, or takes no files.
+      // `refused` means contention, so retry. Any other error means that the folder is missing or not writable.
       if (!(reason instanceof IchorError && reason.code === 'refused')) return undefined;
     }
     await sleep(clock, LOOK_MS);

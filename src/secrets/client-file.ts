@@ -1,6 +1,4 @@
-/**
- * The person's own talosconfig and kubeconfig: read, merged, and put back whole with mode 0600.
- */
+/** Merges entries into the user's talosconfig and kubeconfig, and rewrites the files atomically with mode 0600. */
 import { dirname } from 'node:path';
 import { changeAlone } from './change-alone.ts';
 import { createPrivateFile, ensurePrivateFolder, readOptionalFile, replacePrivateFile } from './private-file.ts';
@@ -31,7 +29,7 @@ export interface MergedFile extends Merged {
 export interface ReplacementCheck {
   /** Rejects if the entry must stay. `previous` is undefined for an entry without an embedded client certificate. */
   verify(previous: ClientCredential | undefined, next: ClientCredential, path: string): Promise<void>;
-  /** Names the copy. Merges with the same time share the first copy. */
+  /** The timestamp in the backup's file name. Merges with the same timestamp share the first backup. */
   readonly now: Date;
 }
 
@@ -63,8 +61,8 @@ export async function mergeKubeconfigFile(
 }
 
 /**
- * Into the files of a KUBECONFIG with several, as client-go writes them (`PathOptions`): an entry that is there stays in its file, a new one and
- * the current context go into the first file that exists, else the last.
+ * Merges into a multi-file KUBECONFIG as client-go does (`PathOptions`). An existing entry stays in its file. A new entry and the current
+ * context go into the first file that exists, or the last file if none does.
  */
 export function mergeKubeconfigFiles(entry: KubeconfigEntry, options: KubeconfigFiles): Promise<MergedFile> {
   return changeAlone(options.paths.at(-1) ?? '', () => mergeIntoFiles(entry, options));

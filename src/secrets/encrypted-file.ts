@@ -1,6 +1,6 @@
 /**
- * Any file of secrets on disk, encrypted or opened as a whole: what `ichor secrets encrypt`, `decrypt`, `rotate` and `recipients`
- * do. YAML becomes SOPS, everything else whole-file age. Each change is one atomic replacement.
+ * Implements `ichor secrets encrypt`, `decrypt`, `rotate` and `recipients` for any secrets file. YAML uses SOPS, and everything else
+ * whole-file age. Each change replaces the file atomically.
  */
 import { extname } from 'node:path';
 import { IchorError } from '../base/errors.ts';
@@ -25,7 +25,7 @@ import { setSopsValue } from './sops/edit.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
-  /** Absent = those of the `.sops.yaml` above the file. */
+  /** Defaults to the recipients in the nearest `.sops.yaml`. */
   readonly recipients?: readonly string[];
   readonly now: Date;
   readonly random: Random;
@@ -41,7 +41,7 @@ export interface EncryptedFile {
   readonly recipients: readonly string[];
 }
 
-/** In place. The plain text was on the disk already; what Git or a backup has of it stays there. */
+/** Encrypts a file in place. Plaintext copies in Git or in backups remain. */
 export async function encryptFile(options: EncryptFileOptions): Promise<EncryptedFile> {
   const { path } = options;
   const content = readBytes(path);
@@ -71,8 +71,8 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
 }
 
 /**
- * Writes Kubernetes objects that were never on the disk in the clear, over what the file had. Only values of Secrets are encrypted, so that their
- * names can be read in Git.
+ * Overwrites a file with Kubernetes objects, without writing plaintext to disk. Only Secret values are encrypted, so names stay readable in
+ * Git.
  */
 export async function writeEncrypted(text: string, options: EncryptFileOptions): Promise<void> {
   const { path, now, random } = options;
@@ -98,7 +98,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
   return new TextEncoder().encode(await decryptSops(text, path, await identities()));
 }
 
-/** A new data key (SOPS) or the whole file anew (age), for the recipients that are given, or found, or that it has. */
+/** Re-encrypts a file with a new key. Unless recipients are given, a SOPS file keeps its own and an age file uses those of `.sops.yaml`. */
 export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipients' | 'unlisted', readonly string[]>> {
   return changeOpened(options, async (identities) => {
     const { path } = options;
@@ -120,7 +120,10 @@ export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipien
   });
 }
 
-/** As `sops updatekeys`: the recipients become those given or of `.sops.yaml`; values are not touched. False when they are so already. */
+/**
+ * Like `sops updatekeys`: sets the recipients to the given ones or those of `.sops.yaml`, without touching values. Returns false if nothing
+ * changed.
+ */
 export function updateRecipients(options: ChangeFileOptions): Promise<boolean> {
   return changeOpened(options, async (identities) => {
     const { path } = options;
@@ -149,7 +152,7 @@ export function setFileValue(
   });
 }
 
-/** The keys first: a person may have to type a passphrase, and others would wait for that. */
+/** Loads the keys before taking the lock, so that a passphrase prompt does not block other commands. */
 async function changeOpened<Result>(
   { path, identities }: Pick<ChangeFileOptions, 'path' | 'identities'>,
   change: (identities: Identities) => Promise<Result>,
@@ -161,7 +164,7 @@ async function changeOpened<Result>(
 
 async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption> {
   const rule = await findCreationRule(options.path, readOptionalFile).catch((reason: unknown) => {
-    // Recipients given by hand do not need a rule that fits.
+    // Explicit recipients do not need a matching rule.
     if (options.recipients === undefined) throw reason;
     return undefined;
   });
@@ -185,7 +188,7 @@ function readBytes(path: string): Uint8Array {
   }
 }
 
-/** Undefined for what is no text. */
+/** Returns undefined for binary content. */
 function textOf(content: Uint8Array): string | undefined {
   try {
     return decodeText(content, 'the file');

@@ -1,6 +1,6 @@
 /**
- * A string as Go's yaml writes it in talosctl's own files: plain where it can be read back as the same string, else quoted. The quotes of
- * words that YAML 1.1 takes for something else are those of talosctl before 1.14.
+ * Formats a string as talosctl's YAML writer does: plain if it round-trips, otherwise quoted. Strings that are ambiguous in YAML 1.1 are
+ * quoted as by talosctl before 1.14.
  */
 import { dialectOf } from '../talos/yaml/dialect.ts';
 import { emit } from '../talos/yaml/emit.ts';

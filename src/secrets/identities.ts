@@ -1,26 +1,26 @@
 /**
- * The age identities that files are opened with, from every place where `sops` looks (its age/keysource.go). What is wrong with one
- * place is no error while another has a key that fits: it is told when none does.
+ * Finds age identities in the same sources as `sops` (age/keysource.go). A problem with one source is reported only if no source has a
+ * matching key.
  */
 import { messageOf } from '../base/errors.ts';
 import { counted } from '../base/plural.ts';
 import { recipientOf } from './age.ts';
 
-/** The outside sources that may be asked for identities; all of them are arguments. */
+/** Injected access to the environment, files and commands that can supply identities. */
 export interface IdentitySources {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** As Node names it; it decides where a user's configuration is. Default: Linux. */
+  /** A `process.platform` value, which determines the user's config folder. Default: Linux. */
   readonly platform?: string;
   /** Undefined when there is no such file. */
   readonly readFile: (path: string) => Promise<string | undefined>;
-  /** Standard output of a command given as words. */
+  /** Runs a command and returns its standard output. */
   readonly exec: (command: readonly string[], env: Readonly<Record<string, string>>) => Promise<string>;
 }
 
 export interface Identities {
   /** `AGE-SECRET-KEY-…` texts. */
   readonly keys: readonly string[];
-  /** Where they came from, and where nothing was found: for the message when none of them fits. */
+  /** Each source that was searched, with its result. Shown if no key matches. */
   readonly looked: readonly string[];
 }
 
@@ -79,7 +79,7 @@ async function lookIn({ name, read }: KeySource): Promise<Found> {
 
 const DAMAGED = 'a damaged key';
 
-/** Keys carry a checksum: one with a letter lost in copying would make a good file look damaged. */
+/** Verifies the key's checksum. A miscopied key would otherwise make a good file look damaged. */
 async function isWhole(key: string): Promise<boolean> {
   try {
     await recipientOf(key);
@@ -89,7 +89,7 @@ async function isWhole(key: string): Promise<boolean> {
   }
 }
 
-/** Where Go's `os.UserConfigDir` is, and on a Mac XDG_CONFIG_HOME before it. An empty variable counts as none. */
+/** Like Go's `os.UserConfigDir`, except that XDG_CONFIG_HOME also takes precedence on macOS. An empty variable counts as unset. */
 function configFolder(env: IdentitySources['env'], platform: string | undefined): string | undefined {
   const [xdg = '', home = ''] = [env['XDG_CONFIG_HOME'], env['HOME']];
   if (platform === 'win32') return env['AppData'] ?? env['APPDATA'];
@@ -98,7 +98,7 @@ function configFolder(env: IdentitySources['env'], platform: string | undefined)
   return platform === 'darwin' ? `${home}/Library/Application Support` : `${home}/.config`;
 }
 
-/** One key a line or word; comments are skipped. `others` names what cannot be used here, and never shows it. */
+/** Parses whitespace-separated keys and skips comments. `others` describes unusable entries without revealing them. */
 function parseIdentities(text: string): {
   readonly keys: readonly string[];
   readonly others: readonly string[];

@@ -54,7 +54,7 @@ export async function createKubeconfig(bundle: SecretsBundle, options: Kubeconfi
   };
 }
 
-/** The bytes of `talosctl kubeconfig` (client-go's writer: sorted keys) into a file that was not there. */
+/** Matches the bytes that `talosctl kubeconfig` writes to a new file (client-go sorts the keys). */
 export function renderKubeconfig(entry: KubeconfigEntry): string {
   const { clusterName, server, ca, crt, key } = entry;
   const user = goScalar(`admin@${clusterName}`);
@@ -137,7 +137,7 @@ export function mergeKubeconfig(
   return { text: renderMerged(document, existing, 2), name: user, change };
 }
 
-/** The files that kubectl reads as one: the flag, those of KUBECONFIG, the home directory. At least one. */
+/** The kubeconfig files that kubectl would use: the flag, else KUBECONFIG, else `~/.kube/config`. Never empty. */
 export function kubeconfigPaths(env: Readonly<Record<string, string | undefined>>, flag?: string): readonly string[] {
   if (flag !== undefined) return [flag];
   const named = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');

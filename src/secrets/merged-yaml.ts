@@ -1,7 +1,4 @@
-/**
- * A person's YAML file that gets one more entry: everything else in it stays, comments and unknown keys included, in the
- * indentation that it has.
- */
+/** Adds an entry to a user's YAML file while keeping its comments, unknown keys and indentation. */
 import { isMap, parseDocument, type Document } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { readYaml } from './yaml-source.ts';

@@ -1,7 +1,4 @@
-/**
- * The check before a commit: secrets in clear text in files that Git would keep for ever. Findings give the place and the kind, never the
- * value.
- */
+/** Pre-commit check for plaintext secrets. Findings give the position and the kind of secret, never the value. */
 import { basename } from 'node:path';
 import type { SourcePosition } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
@@ -88,7 +85,7 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
     }));
 }
 
-/** Private keys as PEM text and as the base64 of it, in which Talos and Kubernetes keep them. */
+/** Finds private keys as PEM, and as base64-encoded PEM, which Talos and Kubernetes use. */
 function keysIn(text: string): Hit[] {
   const hits: Hit[] = [];
   for (const match of text.matchAll(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----/g)) {

@@ -17,7 +17,7 @@ export async function readOptionalFile(path: string): Promise<string | undefined
   }
 }
 
-/** False, without writing, when there is a file already: of two processes at once only one makes the file. */
+/** Returns false without writing if the file exists. If two processes race, only one creates the file. */
 export function createPrivateFile(path: string, content: string | Uint8Array): Promise<boolean> {
   return createFile(path, content, OWNER_ONLY);
 }
@@ -27,7 +27,7 @@ export function replacePrivateFile(path: string, content: string | Uint8Array): 
   return replaceFile(path, content, OWNER_ONLY);
 }
 
-/** Makes the folder for a person's own configuration, closed to others, if it is not there. */
+/** Creates the user's config folder with mode 0700 if it is missing. */
 export function ensurePrivateFolder(path: string): Promise<void> {
   return makeFolder(path, { mode: 0o700, hint: 'Name another file with --to, or print it with --print.' });
 }

@@ -5,7 +5,7 @@ import { readSopsDocument } from './sops/document.ts';
 import { isSopsText } from './sops/file.ts';
 import { readMetadata } from './sops/metadata.ts';
 
-/** Undefined for a file that is not encrypted. An age file does not name its recipients: then those of the own identities count. */
+/** Returns undefined for an unencrypted file. An age file does not list its recipients, so they are derived from the user's identities. */
 export async function recipientsOfFile(
   text: string,
   file: string,

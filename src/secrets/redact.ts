@@ -1,6 +1,6 @@
 /**
- * Takes secret values out of any text before it is shown or kept. It knows the values themselves and the forms in which they
- * travel (base64 within other texts, PEM and its lines, JSON escapes), not the names of fields.
+ * Removes secrets from text before it is shown or stored. It matches the values and their encodings (embedded base64, PEM and its lines, JSON
+ * escapes), not field names.
  */
 import { parsePem } from '../pki/pem.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -8,7 +8,7 @@ import { decodePem } from './bundle.ts';
 
 export const REDACTED = '<redacted>';
 
-/** Below this a value would blank out innocent text all over. */
+/** Redacting shorter values would blank out unrelated text. */
 const MIN_LENGTH = 4;
 /** The shortest piece of a longer secret that is worth hiding by itself. */
 const MIN_PIECE = 12;
@@ -16,7 +16,7 @@ const PREFIX = MIN_LENGTH;
 
 export interface Redactor {
   redact(text: string): string;
-  /** Strings and keys within; everything else is given back as it is. */
+  /** Redacts all nested strings and keys. Other values are unchanged. */
   redactJson(value: unknown): unknown;
   holdsSecret(text: string): boolean;
 }
@@ -37,7 +37,7 @@ export function createRedactor(values: Iterable<string>): Redactor {
   };
 }
 
-/** Everything of a bundle that must not be seen. Certificates and the cluster's id are public. */
+/** All secret values of a bundle. Certificates and the cluster id are public. */
 export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
   const { cluster, secrets, trustdinfo, certs } = bundle;
   const keys = [certs.etcd.key, certs.k8s.key, certs.k8saggregator.key, certs.k8sserviceaccount.key, certs.os.key];
@@ -89,8 +89,8 @@ function pemLines(pem: string): readonly string[] {
 }
 
 /**
- * How the text looks within the base64 of a longer text: one form for each of the three ways to align it, without the characters
- * at its ends that depend on its neighbours.
+ * The forms that `text` can take inside a longer base64 string: one for each of the three alignments, minus the edge characters that depend on
+ * neighbouring bytes.
  */
 function insideBase64(text: string): readonly string[] {
   if (text.length < MIN_PIECE) return [];

@@ -48,7 +48,7 @@ export function createSecretResolver(options: SecretResolverOptions): SecretReso
   };
 }
 
-/** As written in the cluster file. */
+/** Formats a reference as it is written in the cluster file. */
 export function describeReference(reference: SecretReference): string {
   switch (reference.kind) {
     case 'env':

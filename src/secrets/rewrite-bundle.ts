@@ -18,7 +18,7 @@ export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
   readonly random: Random;
 }
 
-/** Refuses when the file no longer holds `before`: somebody else has changed it, and their secrets must not be lost. */
+/** Refuses if the file no longer holds `before`, so that secrets written by someone else are not lost. */
 export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after: SecretsBundle): Promise<void> {
   const { path } = file;
   return changeAlone(path, async () => {
@@ -41,7 +41,7 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
     const text = replaceSopsContent(opened, plain, { file: path, now, random });
     if (!createRedactor(secretValuesOf(bundle)).holdsSecret(text)) return text;
     throw new IchorError('refused', `the encryption rule of ${path} would leave a new secret unencrypted`, {
-      hint: 'Nothing was changed. Encrypt the file again without encrypted_regex and its like.',
+      hint: 'Nothing was changed. Encrypt the file again without encrypted_regex or similar options.',
     });
   }
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {

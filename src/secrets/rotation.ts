@@ -1,6 +1,6 @@
 /**
- * A rotation as the bundle holds it. The old secret keeps its place, and the new one waits under `ichor.rotation` until every node has
- * it. The bundle records no phase: the nodes tell how far a rotation is.
+ * Rotation state in the bundle. The old secret stays in its field, and the new one is kept under `ichor.rotation` until every node has it.
+ * Progress is not stored; it is read from the nodes.
  */
 import type { Random } from '../base/system.ts';
 import { createAuthority } from '../pki/authority.ts';
@@ -45,7 +45,7 @@ async function newSecret(bundle: SecretsBundle, name: SecretName, { now, random 
   const [organization] = inspectCertificate(decodePem(crt)).organization;
   // Two CAs are trusted at once for a while, and TLS libraries look an issuer up by its name.
   const commonName = `${name}-${Buffer.from(random.bytes(4)).toString('hex')}`;
-  // A node whose clock is behind must not take it for a certificate of the future.
+  // Backdate the CA by an hour, so that a node with a slow clock accepts it.
   const since = new Date(now.getTime() - 3_600_000);
   return encodePair(
     await createAuthority({ algorithm, commonName, now: since, random, ...optional('organization', organization) }),
@@ -99,7 +99,7 @@ function limitRotation(bundle: SecretsBundle, ids: readonly string[]): SecretsBu
   return { ...bundle, ichor: { ...notes, ...left } };
 }
 
-/** The new secrets take the place of the old ones. Ids of retired keys remove those. */
+/** Replaces the old secrets with the new ones. Retired keys listed in `ids` are removed. */
 export function finishRotation(bundle: SecretsBundle, ids: readonly string[], now: Date): SecretsBundle {
   const changes = changesOf(bundle);
   let result = limitRotation(

@@ -4,7 +4,7 @@ import type { Random } from '../base/system.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { encodePair, generateBundle } from './bundle.ts';
 
-/** No one has its private key. Making a certificate would take a tenth of the time of `ichor check`. */
+/** A fixed certificate whose private key nobody has. Generating one would take a tenth of the run time of `ichor check`. */
 const CERTIFICATE = `-----BEGIN CERTIFICATE-----
 MIIBQjCB9aADAgECAhBeLv1zQqasWOEJPcM5aDi3MAUGAytlcDARMQ8wDQYDVQQK
 EwZzYW1wbGUwIBcNMDAwMTAxMDAwMDAwWhgPMjk5OTEyMzEwMDAwMDBaMBExDzAN
@@ -18,7 +18,7 @@ ZqbWd/lOZosmrgBZMAUGAytlcANBABzsVMIMokqiDCFXAPDQ+TJeTviHM/1HsJfD
 /** The header of the 32 bytes of an Ed25519 key in PKCS#8 (RFC 8410). */
 const ED25519_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** Every text in it can be read as what it is; certificates and keys do not belong together. */
+/** Every value parses correctly, but the keys do not match the certificates. */
 export function sampleBundle(talos: string, random: Random): Promise<SecretsBundle> {
   const key = renderPem('ED25519 PRIVATE KEY', Buffer.concat([ED25519_PREFIX, random.bytes(32)]));
   const sample = encodePair({ crt: CERTIFICATE, key });

@@ -1,6 +1,4 @@
-/**
- * Where secrets come from on a real machine: files, commands, the environment. The one place of this module that starts processes.
- */
+/** The real sources of secrets: files, commands and the environment. This is the only file in this module that starts processes. */
 import { promisify } from 'node:util';
 import { IchorError } from '../base/errors.ts';
 import { findIdentities, type Identities } from './identities.ts';
@@ -10,7 +8,7 @@ import type { SecretResolverOptions } from './reference.ts';
 const MAX_OUTPUT_BYTES = 1024 * 1024;
 
 export interface SystemSourcesOptions {
-  /** Relative paths and commands start from here: the folder of the cluster file. */
+  /** The cluster file's folder, used for relative paths and as the working directory of commands. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal;
@@ -42,7 +40,7 @@ async function execute(
 ): Promise<string> {
   const [program, ...args] = command;
   if (program === undefined) throw new IchorError('invalid-input', 'the command is empty');
-  // Loaded only now: most runs ask no program for a secret.
+  // Imported lazily, because most runs execute no secret command.
   const { execFile } = await import('node:child_process');
   const { stdout } = await promisify(execFile)(program, args, {
     cwd: options.folder,

@@ -19,7 +19,7 @@ import { positionOf, readYaml } from './yaml-source.ts';
 export interface TalosContext {
   readonly endpoints: readonly string[];
   readonly nodes?: readonly string[];
-  /** `proxy-url`: a URL, or `direct`. It is only read. */
+  /** `proxy-url`: a URL, or `direct`. Ichor reads this key but never writes it. */
   readonly proxy?: string;
   readonly ca: string;
   readonly crt: string;
@@ -89,9 +89,9 @@ export function parseTalosconfig(text: string, file: string): Talosconfig {
 export interface MergeOptions {
   readonly file: string;
   readonly name: string;
-  /** Whether it becomes the current one. A file without a current one gets it anyway. */
+  /** Whether to make this the current context. It also becomes current if the file has no current context. */
   readonly activate: boolean;
-  /** When the name belongs to another cluster (another authority). Default `refuse`. */
+  /** The action to take if the name belongs to a cluster with a different CA. Default `refuse`. */
   readonly onConflict?: 'refuse' | 'rename' | 'replace';
 }
 
@@ -138,7 +138,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
   return { text: renderMerged(document, existing, 4), name, change };
 }
 
-/** Where talosctl looks: the flag, TALOSCONFIG, TALOS_HOME, the home directory. */
+/** The talosconfig path, in talosctl's order of precedence: the flag, TALOSCONFIG, TALOS_HOME, the home directory. */
 export function talosconfigPath(env: Readonly<Record<string, string | undefined>>, flag?: string): string {
   if (flag !== undefined) return flag;
   if (env['TALOSCONFIG'] !== undefined && env['TALOSCONFIG'] !== '') return env['TALOSCONFIG'];

@@ -3,7 +3,7 @@ import { visit } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { readYamlDocument } from '../base/yaml-text.ts';
 
-/** Gives the output of a command. */
+/** Runs a command and returns its output. */
 export type RunSecretCommand = (command: readonly string[]) => Promise<string>;
 
 export function hasValsReferences(text: string): boolean {
@@ -21,7 +21,7 @@ export async function withValsValues(text: string, path: string, run: RunSecretC
   const references: { value: unknown }[] = [];
   visit(document, { Scalar: (_, scalar) => void (String(scalar.value).startsWith('ref+') && references.push(scalar)) });
   for (const scalar of references) {
-    // The program's own error can quote a secret.
+    // Discard the error, because it could quote a secret.
     const value = await run(['vals', 'get', String(scalar.value)]).catch(() => '');
     if (value.trim() === '')
       throw new IchorError(

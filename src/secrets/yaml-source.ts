@@ -1,6 +1,4 @@
-/**
- * Reads a YAML text for its values with the place of each: bundles, talosconfig, kubeconfig and SOPS files share this.
- */
+/** Parses YAML with source positions. Used for bundles, talosconfig, kubeconfig and SOPS files. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Document, type Node } from 'yaml';
 import { IchorError, type SourcePosition } from '../base/errors.ts';
 import { explainBrokenYaml } from '../base/yaml-mistakes.ts';
@@ -12,7 +10,7 @@ export interface YamlSource {
   readonly lines: LineCounter;
 }
 
-/** One document; several, or a text that is not YAML, are errors that quote nothing of the text (it may hold secrets). */
+/** Parses exactly one document. Errors never quote the text, which may contain secrets. */
 export function readYaml(text: string, file: string): YamlSource {
   const lines = new LineCounter();
   const document = readYamlDocument(text, { lineCounter: lines, intAsBigInt: false });
@@ -39,7 +37,7 @@ export function readYaml(text: string, file: string): YamlSource {
   return { file, document, lines };
 }
 
-/** The place of a key path; if it does not exist, that of the nearest parent. */
+/** The source position of a key path, or of its nearest existing parent. */
 export function positionOf(source: YamlSource, path: readonly (string | number)[]): SourcePosition {
   for (let length = path.length; length > 0; length -= 1) {
     const parent = source.document.getIn(path.slice(0, length - 1), true);

@@ -39,7 +39,10 @@ export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
   });
 }
 
-/** Warnings about entries, or nodes of them, that accept nothing. `findings` must be all findings of the rules about `examined`. */
+/**
+ * Warns about `accept` entries, or nodes listed in them, that match no finding. `findings` must be complete for the rule categories in
+ * `examined`.
+ */
 export function unusedAcceptances(
   cluster: Accepting,
   findings: readonly Finding[],

@@ -1,4 +1,4 @@
-/** Manifests and charts beside the cluster file: a changed one is an upgrade of its add-on, and a missing one is found before any step. */
+/** Digests local manifests and charts, so that a changed file upgrades its add-on and a missing manifest is reported before any step runs. */
 import { createHash } from 'node:crypto';
 import { installWants } from '../catalog/features/addon.ts';
 import { byRule } from '../reference/rules/rules.ts';
@@ -29,7 +29,7 @@ export function readAddonFiles(
       ...(where && { where }),
     });
   }
-  // Before it is saved for the first time there is none.
+  // The `keep` file does not exist until it is first saved.
   const kept = cluster.keep === undefined ? undefined : readFile(cluster.keep.file);
   if (cluster.keep !== undefined && kept !== undefined) digests[cluster.keep.file] = digestOf(kept);
   for (const chart of localChartsOf(cluster))
@@ -39,7 +39,7 @@ export function readAddonFiles(
   return { digests, findings };
 }
 
-/** Each with the key of the cluster file that names it. */
+/** Lists the local manifest files, each with its key path in the cluster file. */
 export function localManifests(cluster: Cluster): readonly { readonly place: string; readonly path: Path }[] {
   const wants = installedCni(cluster);
   const ofCni = ['network', 'cni', ...(wants?.product === 'calico' ? ['calico'] : []), 'manifests'];
@@ -73,7 +73,7 @@ function installedCni({ network: { cni } }: Cluster): Extract<Cluster['network']
   return cni.kind === 'none' ? cni.install : undefined;
 }
 
-/** The name of a file with `VERSION` in it is known only when it is installed. */
+/** Paths containing `VERSION` are skipped, because they are resolved only at install time. */
 function isLocal(place: string): boolean {
   return !place.includes('://') && !place.includes('VERSION');
 }

@@ -1,4 +1,4 @@
-/** `network.cni` of the file, from one word to your own chart. */
+/** Converts each form of `network.cni`, from a plain name to a custom chart, to the model. */
 import { isRecord, optional } from '../base/record.ts';
 import { mirrorOf } from './chart-mirror.ts';
 import type { Cni, CniWants } from './model.ts';
@@ -21,7 +21,7 @@ function wantsOf(written: Exclude<WrittenMap, { urls: string[] }>, file: string)
   if ('chart' in written) {
     const { name, repository, release, namespace = 'kube-system', version, values } = written.chart;
     const chart = {
-      // Without a repository it is a folder or file.
+      // Without a repository, the chart name is a path.
       name: repository === undefined ? placeOf(name, file) : name,
       release: release ?? name.replace(/\/+$/, '').split('/').at(-1) ?? name,
       namespace,
@@ -51,7 +51,7 @@ export function placesOf(places: readonly string[], file: string): readonly stri
   return places.map((place) => placeOf(place, file));
 }
 
-/** Addresses stay as they are. */
+/** Resolves a relative path. URLs are unchanged. */
 function placeOf(place: string, file: string): string {
   return /^[a-z]+:\/\//.test(place) ? place : beside(file, place);
 }

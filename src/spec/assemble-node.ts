@@ -1,4 +1,4 @@
-/** One machine of the model: its short forms (`disk: nvme`, `address: 10.0.4.101`, `taints: {x: NoSchedule}`) written out. */
+/** Builds the model of one node, expanding short forms such as `disk: nvme`, `address: 10.0.4.101` and `taints: {x: NoSchedule}`. */
 import { optional } from '../base/record.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
@@ -152,7 +152,7 @@ function addressOf(assembly: NodeAssembly): NodeAddress {
   if (subnet !== undefined && parsed !== undefined && subnet.ip.kind() === parsed.kind())
     return { kind: 'static', ip, prefix: subnet.prefix };
   const prefixOfKind = parsed?.kind() === 'ipv6' ? 64 : 24;
-  const message = `\`nodes.${assembly.name}.address\` ${ip} has no prefix, and no \`network.subnet\` of its kind gives one`;
+  const message = `\`nodes.${assembly.name}.address\` ${ip} has no prefix, and there is no \`network.subnet\` of the same IP family`;
   report(assembly, ['address'], {
     rule: 'address-without-prefix',
     message,
@@ -220,7 +220,7 @@ function installOf(assembly: NodeAssembly): Install {
   const written = assembly.node.install ?? {};
   const wipe = written.wipe ?? false;
   const { url, disks = [] } = assembly.node.proxmox ?? {};
-  // Data disks are virtio disks too.
+  // Data disks are virtio too, so the type alone would not identify the system disk.
   if (url !== undefined && disks.length > 0 && written.device === undefined && (written.disk ?? 'virtio') === 'virtio')
     return { device: SYSTEM_DISK_LINK, wipe };
   const known = url === undefined ? {} : { disk: { type: 'virtio' as const } };
@@ -245,7 +245,7 @@ function diskOf(assembly: NodeAssembly, path: Path, written: DiskInput): DiskSel
   if (type !== undefined) return { type };
   if (written === 'system') return { match: 'system_disk' };
   if (written.startsWith('/dev/')) return { match: diskPathExpression(written) };
-  const message = `\`${['nodes', assembly.name, ...path].join('.')}\`: ${JSON.stringify(written)} is no disk`;
+  const message = `\`${['nodes', assembly.name, ...path].join('.')}\`: ${JSON.stringify(written)} is not a disk`;
   report(assembly, path, {
     rule: 'invalid-value',
     message,
@@ -286,7 +286,7 @@ function imageOf(node: NodeInput): ImageWants {
   };
 }
 
-/** A host alone is reached over HTTPS. */
+/** A host without a scheme defaults to HTTPS. */
 function factoryAddress(written: string): string {
   return written.includes('://') ? written : `https://${written}`;
 }
@@ -363,7 +363,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     if (/^[^@\s:{[][^\s:{[]*\.(ya?ml|json)$/.test(item.value)) {
       report(assembly, ['patches', index], {
         rule: 'patch-without-at',
-        message: `${item.value} is no patch; a file of patches is named with an @`,
+        message: `${item.value} is not a patch; a patch file needs an @ before its path`,
         hint: `Write "@${item.value}", quotes included.`,
       });
       continue;

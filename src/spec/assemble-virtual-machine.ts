@@ -1,4 +1,4 @@
-/** The `proxmox` key of a node as the model has it: sizes in bytes, the API's address taken apart. */
+/** Converts a node's `proxmox` key to the model, with sizes in bytes and the API URL parsed. */
 import { madeMac } from './made-identity.ts';
 import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
@@ -54,8 +54,8 @@ export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmO
 }
 
 /**
- * Chooses a host for each VM that names several: it follows from the VM's number, so that nodes keep their hosts when another is added
- * or removed. A control plane takes the next host if that has fewer control planes.
+ * Chooses a host for each VM that lists several. The choice depends on the VM id, so adding or removing a node does not move the others.
+ * Control planes prefer the host with the fewest control planes.
  */
 export function spreadOverHosts(nodes: readonly NodeSpec[]): readonly NodeSpec[] {
   const placed = nodes.filter(({ proxmox }) => proxmox?.hosts === undefined);
@@ -92,7 +92,7 @@ function ignoredOfDisk(disk: DiskInput, index: number): readonly string[] {
 
 const RAW_DEVICE = 'Proxmox lets no API token pass a PCI device by its address, so the VM does not get it';
 
-/** Undefined for a device that is named by its address. Text is a mapping's name, or Proxmox' own `mapping=gpu,pcie=1`. */
+/** Returns undefined for a device given by PCI address. A string is a mapping name, or Proxmox syntax such as `mapping=gpu,pcie=1`. */
 function pciDeviceOf(written: NonNullable<ProxmoxInput['hostpci']>[number]): VmPciDevice | undefined {
   const entries =
     typeof written === 'string'

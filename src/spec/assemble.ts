@@ -1,4 +1,4 @@
-/** Makes the model out of a checked document: defaults, units and short forms become what `model.ts` promises. */
+/** Builds the model (`model.ts`) from a validated document by applying defaults, parsing units and expanding short forms. */
 import { byRule } from '../reference/rules/rules.ts';
 import { readAddonFiles } from './addon-files.ts';
 import { cniOf, placesOf } from './assemble-cni.ts';
@@ -108,7 +108,8 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
     const hint = host === undefined ? {} : { hint: `Write https://${host}:${KUBERNETES_API_PORT}` };
     findings.push({ ...byRule('endpoint-form'), message, ...hint, ...place });
   }
-  // The text is also the issuer of service-account tokens: API servers that spell it differently refuse each other's tokens.
+  // Keep the URL's spelling: it is also the service-account token issuer, and API servers that spell it differently reject each other's
+  // tokens.
   const isImplied = match !== null && match[2] === undefined;
   const port = isImplied ? HTTPS_PORT : Number(match?.[2] ?? KUBERNETES_API_PORT);
   const host = (match?.[1] ?? written.url).replace(/^\[(.*)\]$/, '$1');
@@ -151,7 +152,7 @@ function listOf(written: string | readonly string[] | undefined, fallback: strin
   return typeof written === 'string' ? [written] : written;
 }
 
-/** Those of the cluster first; then those that only classes or nodes name. */
+/** Cluster-level features come first, then features set only on classes or nodes. */
 function featuresOf(input: AssembleInput): readonly Feature[] {
   const { features = {}, nodes } = input.document;
   const names = new Set([features, ...Object.values(nodes).map((node) => node.features ?? {})].flatMap(Object.keys));
@@ -160,7 +161,7 @@ function featuresOf(input: AssembleInput): readonly Feature[] {
 
 function featureOf({ document, tree, file }: AssembleInput, name: string): readonly Feature[] {
   const said = document.features?.[name];
-  // Switched off for the cluster, it may be on for a class.
+  // A feature that is off for the cluster may still be on for a class.
   const written = said === false ? undefined : said;
   const { nodes: named = written === undefined ? [] : Object.keys(document.nodes), ...common } = fieldsOf(
     written,

@@ -1,4 +1,4 @@
-/** The input for the assembly of the model: the checked document beside its tree, which knows the origins. */
+/** The input for building the model: the validated document, and the tree that records each value's origin. */
 import type { ReadFile } from './layers.ts';
 import type { Origin } from './model.ts';
 import type { DocumentInput } from './schema/document.ts';
@@ -13,11 +13,11 @@ export interface AssembleInput {
   readonly classes: ReadonlyMap<string, readonly string[]>;
   readonly balanced: ReadonlySet<string>;
   readonly readFile: ReadFile;
-  /** For files of others: findings never show their text. */
+  /** Reads third-party files, whose text is never shown in findings. */
   readonly readForeign: ReadFile;
 }
 
-/** The origin of the value at a path of the resolved tree; a map has the place of its key. */
+/** The origin of the value at a path of the resolved tree. A map is located at its key. */
 export function originAt(tree: MapTree, path: Path): Origin | undefined {
   const found = treeAt(tree, path);
   if (found === undefined) return undefined;
@@ -25,7 +25,7 @@ export function originAt(tree: MapTree, path: Path): Origin | undefined {
   return { layer: found.origin.layer, ...(where && { where }) };
 }
 
-/** Versions carry their `v` everywhere inside. */
+/** Internally, versions always have a `v` prefix. */
 export function withV(version: string): string {
   return version.startsWith('v') ? version : `v${version}`;
 }

@@ -1,7 +1,7 @@
-/** The address that a machine gives itself on an IPv6 network whose router announces a /64, from its MAC (RFC 4862, RFC 4291 appendix A). */
+/** The SLAAC address that a machine derives from its MAC on an IPv6 /64 (RFC 4862, RFC 4291 appendix A). */
 import ipaddr from 'ipaddr.js';
 
-/** Undefined where machines do not do so: IPv4, or another prefix. */
+/** Returns undefined unless the subnet is an IPv6 /64. */
 export function autoconfiguredIp(subnet: string, mac: string): string | undefined {
   if (!ipaddr.IPv6.isValidCIDR(subnet)) return undefined;
   const [network, prefix] = ipaddr.IPv6.parseCIDR(subnet);

@@ -39,7 +39,7 @@ export function locateChart(published: ChartLocation, mirror: ChartMirror = {}):
   return { chart, ...optional('repository', repository) };
 }
 
-/** A word alone is the name of a chart in a repository. */
+/** A value without a slash is a chart name, not a path. */
 export function isPath(chart: string): boolean {
   return chart.includes('/') && !chart.includes('://');
 }

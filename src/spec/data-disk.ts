@@ -23,7 +23,10 @@ export function dataDiskWwn(name: string): string {
   return `0x3${createHash('sha256').update(name).digest('hex').slice(0, 15)}`;
 }
 
-/** The same CEL on every version of Proxmox, so that a host's upgrade changes no machine config. A disk in the slot that has a WWN is another one. */
+/**
+ * Returns the same CEL for every Proxmox version, so a host upgrade changes no machine config. The slot match requires an empty WWID, because
+ * a disk with a WWN in that slot is a different disk.
+ */
 export function dataDiskExpression(name: string, index: number): string {
   return [
     diskFieldExpression('serial', name),

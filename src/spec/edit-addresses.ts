@@ -1,7 +1,4 @@
-/**
- * Writes addresses into the text of a cluster file where they belong; every other character stays as its owner wrote it, comments and
- * order included.
- */
+/** Sets node addresses in the text of a cluster file, preserving everything else, including comments and order. */
 import { isMap, isScalar, parseDocument, type Document, type Node, type YAMLMap } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 
@@ -15,7 +12,7 @@ export interface AddressChange {
 export function editAddresses(text: string, changes: readonly AddressChange[]): string {
   const document = parseDocument(text);
   const edits = changes.map((change) => editOf(document, text, change));
-  // From the end, so that the places before stay where they are.
+  // Apply edits from the end, so that earlier offsets stay valid.
   return edits
     .toSorted((left, right) => right.from - left.from)
     .reduce((edited, { from, to, by }) => edited.slice(0, from) + by + edited.slice(to), text);
@@ -41,14 +38,14 @@ function editOf(document: Document, text: string, { node, ip }: AddressChange): 
   return inserting(map, text, { node, ip });
 }
 
-/** The value alone: spaces and a comment behind it stay. */
+/** Replaces only the value, keeping trailing spaces and comments. */
 function replacing(value: Node, by: string, node: string): Edit {
   const [from, to] = value.range ?? [];
   if (from === undefined || to === undefined) throw cannotEdit(node);
   return { from, to, by };
 }
 
-/** Before the first key: its indentation is that of its neighbours. */
+/** Inserts the address before the node's first key, with the same indentation. */
 function inserting(map: YAMLMap, text: string, { node, ip }: AddressChange): Edit {
   const [first] = map.items;
   const from = isScalar(first?.key) ? first.key.range?.[0] : undefined;

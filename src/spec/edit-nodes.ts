@@ -1,10 +1,10 @@
-/** Writes a new node into the text of a cluster file, behind the last one; every other character stays as its owner wrote it. */
+/** Appends a node to the text of a cluster file, preserving everything else. */
 import { Document, isCollection, isMap, isPair, isScalar, parseDocument, stringify, visit, type Node } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 
 export interface NewNode {
   readonly name: string;
-  /** The text after the name. */
+  /** The node's keys and values. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
@@ -28,7 +28,7 @@ export function addNode(text: string, { name, fields }: NewNode): string {
       },
     );
   const margin = text.slice(text.lastIndexOf('\n', key - 1) + 1, key);
-  // A comment behind the last node is about that one.
+  // Insert after the end of the line, so that a trailing comment stays with the previous node.
   const lineEnd = text[end - 1] === '\n' ? end : text.indexOf('\n', end) + 1;
   const [before, after] = lineEnd === 0 ? [`${text}${newline}`, ''] : [text.slice(0, lineEnd), text.slice(lineEnd)];
   return `${before}${margin}${line}${newline}${after}`;
@@ -39,14 +39,14 @@ export function flowText(fields: unknown): string {
   const document = new Document(fields);
   visit(document, {
     Scalar(_key, scalar) {
-      // Readers of YAML 1.1 take a bare MAC of digits for a number to the base of 60.
+      // YAML 1.1 parsers read an unquoted all-digit MAC as a base-60 number.
       if (typeof scalar.value === 'string' && scalar.value.includes(':')) scalar.type = 'QUOTE_DOUBLE';
     },
   });
   return document.toString({ collectionStyle: 'flow', lineWidth: 0 }).trim();
 }
 
-/** Of the last thing in it: a block's own end lies behind the comments that follow. */
+/** The end offset of the node's last value. A block's own range would include the comments after it. */
 function endOf(node: unknown): number | undefined {
   if (isPair(node)) return endOf(node.value ?? node.key);
   if (!isCollection(node) || node.flow === true || node.items.length === 0)

@@ -1,4 +1,4 @@
-/** Adds a patch to a node in the text of a cluster file, behind those that it has: the last one wins. Every other character stays. */
+/** Appends a patch to a node's patches in the text of a cluster file, so that it takes precedence. The rest of the text is preserved. */
 import { isMap, isNode, isScalar, isSeq, parseDocument, stringify, type YAMLMap, type YAMLSeq } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 
@@ -26,12 +26,12 @@ function behindOthers(patches: YAMLSeq, text: string, item: string): Insertion |
   if (patches.flow === true) return { at: end, by: `, ${item}` };
   const start = patches.range?.[0] ?? 0;
   const margin = text.slice(text.lastIndexOf('\n', start - 1) + 1, start);
-  // A block that ends its item takes the end of its line along.
+  // The range of a block item includes its trailing newline.
   const isLineOver = text[end - 1] === '\n';
   return isLineOver ? { at: end, by: `${margin}- ${item}\n` } : { at: end, by: `${lineEnd(text)}${margin}- ${item}` };
 }
 
-/** At the end of a line; else before the first key, whose indentation is that of its neighbours. No second `patches` beside an empty one. */
+/** Adds a `patches` key: last in a flow map, first in a block map. Returns undefined if the key exists, even if it is empty. */
 function asFirst(map: YAMLMap, text: string, item: string): Insertion | undefined {
   const [first] = map.items;
   const at = isScalar(first?.key) ? first.key.range?.[0] : undefined;

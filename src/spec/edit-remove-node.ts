@@ -12,7 +12,7 @@ export function removeNode(text: string, name: string): string {
   const to = isNode(pair?.value) ? pair.value.range?.[1] : undefined;
   if (from === undefined || to === undefined) throw cannotEdit(name);
   const start = text.lastIndexOf('\n', from - 1) + 1;
-  // Comments below it, at the end of what the parser gives it, are about the next one.
+  // The parsed range includes trailing comment lines, but those belong to the next node.
   const own = text.slice(start, to).replace(/(?:\s*\n[ \t]*#[^\n]*)*\s*$/, '');
   const lineEnd = text.indexOf('\n', start + own.length);
   const edited = text.slice(0, start) + (lineEnd === -1 ? '' : text.slice(lineEnd + 1));
@@ -20,7 +20,7 @@ export function removeNode(text: string, name: string): string {
   return edited;
 }
 
-/** The text may have held an anchor that others use, or the last node. */
+/** Checks that nothing else changed. The removed node may have defined an anchor, or been the only node. */
 function isSameWithout(before: string, after: string, name: string): boolean {
   const [was, is] = [parseDocument(before), parseDocument(after)];
   if (is.errors.length > 0) return false;

@@ -3,11 +3,11 @@ import { LineCounter, isMap, isNode, isScalar, parseDocument, visit, type Node }
 import { IchorError, type SourcePosition } from '../base/errors.ts';
 
 export interface ValueChange {
-  /** The place of the value, or of the nearest value above it that the file has. */
+  /** The position of the value, or of its nearest ancestor in the file. */
   readonly where: SourcePosition;
-  /** The keys to add below that place. They replace a short form there, such as `true` or `cilium`. */
+  /** The keys to add under that position. They replace a short form such as `true` or `cilium`. */
   readonly keys: readonly string[];
-  /** It must be valid as a plain scalar. */
+  /** Must be a valid plain YAML scalar. */
   readonly value: string;
 }
 
@@ -16,7 +16,7 @@ export function editValues(text: string, changes: readonly ValueChange[]): strin
   const values = new Map<string, Node>();
   visit(parseDocument(text, { lineCounter }), {
     Pair(_, { key, value }) {
-      // The loader places a map at its key.
+      // The loader reports a map at the position of its key.
       const start = isMap(value) ? key : value;
       if (!isNode(value) || !isNode(start) || !start.range) return;
       const { line, col } = lineCounter.linePos(start.range[0]);
@@ -27,7 +27,7 @@ export function editValues(text: string, changes: readonly ValueChange[]): strin
     editOf(text, values.get(`${change.where.line}:${change.where.column}`), change),
   );
   let edited = text;
-  // An edit moves only the text behind it.
+  // Apply edits from the end, so that earlier offsets stay valid.
   for (const { from, to, by } of edits.toSorted((left, right) => right.from - left.from))
     edited = edited.slice(0, from) + by + edited.slice(to);
   return edited;
@@ -45,7 +45,7 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
   if (isMap(node) && key !== undefined && node.items.length > 0) {
     const entry = `${key}: ${nested(inner, value)}`;
     if (node.flow === true) return { from: from + 1, to: from + 1, by: ` ${entry},` };
-    // Directly below the parent's key, so that no comment is parted from its entry.
+    // Insert directly below the parent key, so that no comment is separated from its entry.
     const at = from - (/(?:\r?\n[ \t]*(?:#.*)?)+$/.exec(text.slice(0, from))?.[0].length ?? 0);
     return {
       from: at,

@@ -1,4 +1,4 @@
-/** A problem or remark about a person's file: what `check` lists, all at once, each with its place. */
+/** A problem or notice about a user's file, with its position. `check` lists all findings at once. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { RuleId } from '../reference/rules/rules.ts';
 
@@ -6,15 +6,15 @@ export interface Finding {
   readonly severity: 'error' | 'warning' | 'notice';
   /** Stable, kebab-case: `address-outside-subnet`. */
   readonly rule: RuleId;
-  /** What is wrong, on what, and why. */
+  /** Describes the problem, its subject and its cause. */
   readonly message: string;
-  /** What to write instead, or to do next. */
+  /** The suggested fix or next step. */
   readonly hint?: string;
   readonly where?: SourcePosition;
   /** The text of the file around `where` with a caret line, ready to print. */
   readonly frame?: string;
-  /** The node it is about, if one. */
+  /** The affected node, if any. */
   readonly node?: string;
-  /** The reason for which the file accepts it. Its severity is then `notice`. */
+  /** The reason given under `accept`. An accepted finding has the severity `notice`. */
   readonly accepted?: string;
 }

@@ -11,7 +11,7 @@ export function metaNetworkText({ meta }: Pick<NodeSpec, 'meta'>): string | unde
   return meta?.find(({ key }) => key === NETWORK_KEY)?.value;
 }
 
-/** Undefined without a text, and for one that Talos refuses. */
+/** Returns undefined if the text is missing or invalid. */
 export function metaNetworkOf(text: string | undefined): PlatformNetwork | undefined {
   try {
     return text === undefined ? undefined : parsePlatformNetwork(text);
@@ -20,7 +20,7 @@ export function metaNetworkOf(text: string | undefined): PlatformNetwork | undef
   }
 }
 
-/** Without their prefix lengths. */
+/** The network's addresses, without prefix lengths. */
 export function metaAddresses(network: PlatformNetwork | undefined): readonly string[] {
   return (network?.addresses ?? []).map(({ address }) => address.replace(/\/\d+$/, ''));
 }
@@ -46,7 +46,7 @@ export function staticAddressText(node: NodeSpec, network: ClusterNetwork): stri
       nameservers: node.nameservers.length > 0 ? node.nameservers : network.nameservers,
       timeservers: node.timeservers.length > 0 ? node.timeservers : network.timeservers,
       ...(vlan !== undefined && { vlan: Number(vlan) }),
-      // The config must find the VLAN under the name that it gives it.
+      // Use the same VLAN link name as the machine config will.
       ...(parent !== undefined &&
         (own !== undefined || name.length > LONGEST_NAME) && { vlanName: vlanLinkName(parent, vlan) }),
       ...(node.hasUnmanagedHostname !== true && { hostname }),

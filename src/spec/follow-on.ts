@@ -1,6 +1,6 @@
 /**
- * One mistake gives one finding. A misspelt key or word is read as the one that was surely meant, so that the rest of the file is judged as
- * its owner sees it. What is missing only because a wrong value was left out is not reported a second time.
+ * Ensures that one mistake gives one finding. An obvious typo in a key or value is read as corrected, so the rest of the file can be checked.
+ * An invalid value that was dropped is not also reported as missing.
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
@@ -8,7 +8,7 @@ import type { PlacedFinding } from './schema/issues.ts';
 import type { Entry, MapTree, Path, Tree } from './tree.ts';
 import { plainKey, treeAt } from './tree.ts';
 
-/** The tree to go on with after a check: misspelt keys and words are corrected, every other wrong value is left out. */
+/** Returns the tree with typos corrected and all other invalid values removed. */
 export function asMeant(tree: MapTree, mistakes: readonly PlacedFinding[]): MapTree {
   let result = tree;
   for (const mistake of mistakes) {
@@ -19,7 +19,7 @@ export function asMeant(tree: MapTree, mistakes: readonly PlacedFinding[]): MapT
   return result;
 }
 
-/** The findings without those that report something as missing which is in the file, but was left out because it is wrong. */
+/** Drops findings that report a value as missing when it was only removed for being invalid. */
 export function withoutFollowOn(findings: readonly Finding[], lost: Lost): readonly Finding[] {
   const gone = [
     ...lost.mistakes.filter(({ word }) => word === undefined).map(({ path, meant }) => meant ?? path),
@@ -55,7 +55,7 @@ export interface Lost {
   readonly classless: ReadonlySet<string>;
 }
 
-/** What each rule reports as missing. A rule that is not listed here judges values that are in the file. */
+/** The keys whose absence each rule reports. Unlisted rules check only values that are present. */
 const MISSES: Readonly<Record<string, readonly string[]>> = {
   'missing-role': ['role'],
   'no-control-plane': ['role'],
@@ -72,10 +72,10 @@ const MISSES: Readonly<Record<string, readonly string[]>> = {
   'address-without-prefix': ['network', 'subnet'],
 };
 
-/** Patches that exist but could not be read. */
+/** Rules that report an unreadable patch. */
 const UNREAD_PATCHES = ['patch-without-at', 'patch-unreadable', 'file-not-found'];
 
-/** What these rules report as missing may be in such a patch. */
+/** Rules that report a missing setting which an unreadable patch might contain. */
 const MAY_STAND_IN_PATCHES = [
   'endpoint-host-unknown',
   'extension-not-configured',
@@ -84,7 +84,7 @@ const MAY_STAND_IN_PATCHES = [
   'nowhere-to-install',
 ];
 
-/** Whether the part that was left out is one of the keys, is inside one of them, or was the whole machine or class. */
+/** True if the removed path is one of `keys`, lies under one, or is a whole node or class. */
 function mayHold(path: Path, keys: readonly string[]): boolean {
   const isMachine = (path[0] === 'nodes' || path[0] === 'classes') && path.length <= 2;
   return isMachine || path.some((key) => keys.includes(plainKey(String(key))));

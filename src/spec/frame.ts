@@ -1,12 +1,12 @@
-/** Shows a place in a person's file: the lines around it with their numbers and a caret below the column. */
+/** Renders a code frame: the numbered lines around a position, with a caret under the column. */
 import type { SourcePosition } from '../base/errors.ts';
 
 const LINES_BEFORE = 2;
 const LINES_AFTER = 1;
-/** Longer lines (flow maps of many keys, files that are no text) are shown around the place only. */
+/** Longer lines (large flow maps, binary files) are cropped around the position. */
 const MAX_COLUMNS = 160;
 
-/** Undefined when the place is outside of the text. A value that begins at one of the `secrets` is not shown. */
+/** Returns undefined if the position is outside the text. Values that start at a position in `secrets` are hidden. */
 export function codeFrame(
   text: string,
   where: SourcePosition,
@@ -40,7 +40,7 @@ function printable(text: string): string {
   return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '\ufffd');
 }
 
-/** The rest of the line goes, and the lines below that are indented deeper: a secret may be a block of text. */
+/** Hides the rest of the line and any deeper-indented lines below it, because a secret may be a block scalar. */
 function masked(lines: readonly string[], secrets: readonly SourcePosition[]): readonly string[] {
   const result = [...lines];
   for (const { line, column } of secrets) {

@@ -9,7 +9,7 @@ import { beside, parseSecretReference } from './secret-reference.ts';
 /** Flux 2.8 and later refuse an older Kubernetes. */
 export const FLUX_OLDEST_KUBERNETES = '1.33';
 
-/** For an older Kubernetes: the last release of each Flux, newest first, with the oldest Kubernetes that it takes. */
+/** The last release of each older Flux minor, newest first, with the oldest Kubernetes it supports. */
 export const OLDER_FLUX: readonly { readonly version: string; readonly kubernetes: string }[] = [
   { version: '2.7.5', kubernetes: '1.32' },
   { version: '2.6.4', kubernetes: '1.31' },
@@ -23,9 +23,9 @@ export interface RepositoryWants {
   readonly path?: string;
   readonly revision?: string;
   readonly credentials?: RepositoryCredentials;
-  /** Where this computer has a copy of it. */
+  /** The path of a local checkout of the repository. */
   readonly checkout?: string;
-  /** In place of what is published. */
+  /** Manifests to install instead of the published ones. */
   readonly manifests?: readonly string[];
 }
 

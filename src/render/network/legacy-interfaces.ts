@@ -37,7 +37,7 @@ function addressing(holder: Addressing): Fragment {
   if (second !== undefined)
     throw new IchorError(
       'invalid-input',
-      `a link has two VIPs, ${vip?.ip} and ${second.ip}: Talos knows one until 1.12`,
+      `a link has two VIPs, ${vip?.ip} and ${second.ip}: Talos before 1.12 supports only one`,
       {
         hint: 'Leave `vip` out of `links`.',
       },
@@ -46,7 +46,7 @@ function addressing(holder: Addressing): Fragment {
     addresses: addresses.length > 0 ? addresses : undefined,
     routes: routes.length > 0 ? routes.map(legacyRoute) : undefined,
     mtu,
-    // Said in any case: DHCP would otherwise stay on beside the address.
+    // Always set, or DHCP would stay on alongside the static address.
     dhcp: dhcp ?? false,
     dhcpOptions: Object.keys(dhcpOptions).length > 0 ? dhcpOptions : undefined,
     vip: vip === undefined ? undefined : { ip: vip.ip, ...vip.rest },
@@ -70,7 +70,7 @@ function bond(link: WantedLink): Fragment {
   if (names.length > 0 && selectors.length > 0)
     throw new IchorError(
       'invalid-input',
-      `bond ${link.name} has links by name and by MAC or selector: Talos takes only the one or the other until 1.12`,
+      `bond ${link.name} has links by name and by MAC or selector: Talos before 1.12 cannot mix the two`,
       {
         hint: 'Choose all of them by MAC.',
       },
@@ -88,7 +88,7 @@ function bridge(link: WantedLink): Fragment {
   };
 }
 
-/** A bridge lists links by name alone; what is found by MAC says itself whose port it is. */
+/** A bridge can list ports only by name, so a link selected by MAC must name its bridge itself. */
 function master(link: WantedLink, isFound: boolean): Fragment | undefined {
   const said =
     link.master ?? (isFound && link.masterName !== undefined && link.isBridgePort ? link.masterName : undefined);

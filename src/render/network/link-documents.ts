@@ -1,6 +1,6 @@
 /**
- * Links as documents, Talos 1.12 and later. One document of these turns default DHCP off for all links,
- * so each link that is to keep DHCP gets its own.
+ * Renders links as documents (Talos 1.12 and later). Any link document turns off default DHCP on all links, so each DHCP link needs its own
+ * DHCP document.
  */
 import { IchorError } from '../../base/errors.ts';
 import type { Addressing, WantedRoute } from '../../spec/network/link-forms.ts';
@@ -9,7 +9,7 @@ import { isRecord } from '../../spec/patch-facts.ts';
 import { compact, talosDocument, type Fragment } from '../setting.ts';
 import { linkExpression } from './selector.ts';
 
-/** Ignoring a link is what Talos does with one that no document names. */
+/** Ignored links get no document, which makes Talos leave them alone. */
 export function linkDocuments(links: readonly WantedLink[]): readonly Fragment[] {
   return links.filter(({ isIgnored }) => !isIgnored).flatMap(documentsOfLink);
 }
@@ -25,7 +25,7 @@ function documentsOfLink(link: WantedLink): readonly Fragment[] {
   ];
 }
 
-/** For the link itself, and for ports that are chosen by what they are and have no entry of their own. */
+/** Aliases for the link, and for its ports that are chosen by MAC or selector and have no entry of their own. */
 function aliasDocuments(link: WantedLink): readonly Fragment[] {
   const ports = link.ports.filter((port) => port.link === undefined);
   return [link, ...ports].flatMap(({ name, choice }) => {
@@ -57,7 +57,7 @@ function mainDocument(link: WantedLink): Fragment {
   }
 }
 
-/** Links that exist by configuration alone need a name. */
+/** Returns the name of a virtual link, and throws if it has none. */
 export function named({ name, type }: WantedLink): string {
   if (name !== '') return name;
   throw new IchorError('invalid-input', `a ${type} under \`links\` has no name`, {
@@ -93,8 +93,8 @@ function vipDocuments(link: string, { vips }: Addressing): readonly Fragment[] {
   return vips.map(({ ip, rest }) => {
     const { hcloud } = rest;
     if (rest['equinixMetal'] !== undefined)
-      throw new IchorError('invalid-input', `the VIP ${ip} is one of Equinix Metal, for which Talos has no document`, {
-        hint: 'Talos 1.11 was the last one to know it.',
+      throw new IchorError('invalid-input', `the VIP ${ip} uses Equinix Metal, for which Talos has no document`, {
+        hint: 'Talos 1.11 was the last version to support it.',
       });
     return isRecord(hcloud)
       ? talosDocument('HCloudVIPConfig', compact({ name: ip, link, apiToken: hcloud['apiToken'] }))
@@ -111,7 +111,7 @@ function vlanDocuments(parent: string, vlan: WantedVlan): readonly Fragment[] {
   ];
 }
 
-/** v1alpha1's words on the left; the documents kept all others. */
+/** Maps v1alpha1 bond keys to BondConfig keys. All other keys are unchanged. */
 export const BOND_WORDS = {
   mode: 'bondMode',
   resendIgmp: 'resendIGMP',
@@ -125,13 +125,13 @@ function bondOptions({ name, options }: WantedLink): Fragment {
     if (options[word] === undefined) continue;
     throw new IchorError(
       'invalid-input',
-      `bond ${name}: \`${word}\` is no word of BondConfig, which Talos has from 1.12 on`,
+      `bond ${name}: \`${word}\` is not supported by BondConfig, which Talos 1.12 and later use`,
       {
         hint: 'Leave it out.',
       },
     );
   }
-  // v1alpha1 means balance-rr when it says nothing; the document must say it.
+  // v1alpha1 defaults to balance-rr, but BondConfig needs an explicit mode.
   return { bondMode: 'balance-rr', ...renamed(options, BOND_WORDS) };
 }
 

@@ -331,7 +331,7 @@ describe('words', () => {
     const bond: Link = { ...plainLink, name: 'bond0', bond: { interfaces: ['enp1s0'], primary: 'enp1s0' } };
     const match: Link = { ...plainLink, selector: { match: 'link.mtu > 1500u' } };
 
-    expect(() => documentsOf(node({ links: [bond] }))).toThrow('no word of BondConfig');
+    expect(() => documentsOf(node({ links: [bond] }))).toThrow('not supported by BondConfig');
     expect(() => interfacesOf(node({ links: [match] }))).toThrow('from 1.12 on');
     expect(() => documentsOf(node({ links: [{ ...plainLink, selector: { speed: 10 } }] }))).toThrow(
       'selected by speed',

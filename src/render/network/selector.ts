@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { LinkChoice } from '../../spec/network/link-forms.ts';
 import type { Fragment } from '../setting.ts';
 
-/** The expression that finds the link, or undefined when it goes by its name. */
+/** The CEL expression that selects the link, or undefined if the link is chosen by name. */
 export function linkExpression(choice: LinkChoice): string | undefined {
   if (choice.kind === 'name') return undefined;
   if (choice.kind === 'mac') return `mac(link.permanent_addr) == "${choice.mac}"`;
@@ -12,8 +12,8 @@ export function linkExpression(choice: LinkChoice): string | undefined {
 }
 
 /**
- * The same in v1alpha1's words. `isShared`: VLANs on it, or a bond over it, have the same hardware address, which Talos would
- * otherwise take for the link itself (`DeviceConfigController.selectDevices`).
+ * The v1alpha1 selector for a link. `isShared` means that a VLAN or bond shares the link's hardware address, so Talos could mistake it for the
+ * link (`DeviceConfigController.selectDevices`).
  */
 export function deviceSelector(choice: LinkChoice, isShared: boolean): Fragment | undefined {
   if (choice.kind === 'name') return undefined;

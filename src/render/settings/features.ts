@@ -1,6 +1,6 @@
 /**
- * The documents that features ask for. What several of them say of containerd becomes one part: up to Talos 1.13 there is one file for it,
- * and a second entry would keep the node from coming up.
+ * Renders the documents that features need. Their containerd settings are merged into one part: up to Talos 1.13 there is a single file for
+ * them, and a second entry would stop the node from booting.
  */
 import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
@@ -14,9 +14,9 @@ import { mergeTables, renderToml } from '../toml.ts';
 export interface FeatureInput {
   readonly cluster: Cluster;
   readonly node: NodeSpec;
-  /** Those of the cluster, with their secrets resolved. */
+  /** The cluster's features, with their secrets resolved. */
   readonly features: readonly ResolvedFeature[];
-  /** Includes the parts that gates hold back from a node that comes up: for a node that has everything it needs. */
+  /** Whether to include the settings that gates hold back during bring-up. Set for a node that has passed its gates. */
   readonly hasHeldBack?: boolean;
 }
 
@@ -56,7 +56,7 @@ export function featureSettings(
   return node.role === 'controlplane' ? [...settings, ...manifestSettings(cluster, minor)] : settings;
 }
 
-/** Every control plane has the same ones: the first one puts them into the cluster. */
+/** All control planes get the same manifests; the first control plane applies them. */
 function manifestSettings(cluster: Cluster, minor: TalosMinor): readonly Setting[] {
   return manifestsOf(cluster).map(({ feature, objects }) => {
     const name = `feature-${feature}`;

@@ -11,7 +11,7 @@ export interface NodeImage {
   readonly installer: string;
   readonly modules: readonly { readonly name: string; readonly parameters?: readonly string[] }[];
   readonly sysctls: Readonly<Record<string, string>>;
-  /** Those of the schematic, where they are known. */
+  /** The schematic's kernel arguments, if known. */
   readonly kernelArgs?: readonly string[];
 }
 
@@ -30,7 +30,8 @@ export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosM
     isDocumented ? talosDocument('SysctlConfig', { params }) : { machine: { sysctls: params } },
   ];
   if (Object.keys(image.sysctls).length > 0) settings.push({ from, fragments: sysctls(image.sysctls) });
-  // Talos' calls for an install, a rollback and a reset take no reboot mode. A container would change its host's kernel.
+  // Disable kexec, because Talos' install, rollback and reset calls take no reboot mode. Skip containers, where the sysctl would affect the
+  // host.
   if (node.rebootMode === 'powercycle' && !isContainer(node))
     settings.push({
       from: ['nodes', node.name, 'rebootMode'],

@@ -1,4 +1,4 @@
-/** Where and with which installer image Talos is put on the disk. */
+/** Renders the install disk and the installer image. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -11,8 +11,8 @@ import type { NodeImage } from './hardware.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
 /**
- * Up to 1.11 a machine that boots with GRUB takes its arguments from the config and not from the image
- * (`cmd/installer/pkg/install/install.go`); later versions refuse them there.
+ * Up to 1.11, a GRUB machine takes its kernel arguments from the config, not the image (`cmd/installer/pkg/install/install.go`). Later
+ * versions reject them in the config.
  */
 export function installSetting(
   node: NodeSpec,
@@ -59,7 +59,7 @@ export function installSetting(
   };
 }
 
-/** The installer is still the file's to name. */
+/** True if a patch sets the install disk. The installer image then still comes from the cluster file. */
 function hasPatchedDisk(node: NodeSpec): boolean {
   if (!node.patches.some(({ text }) => /install/i.test(text))) return false;
   return createPatchReader()(node).documents.some(({ kind, value }) => {
@@ -77,7 +77,7 @@ function legacyTarget(node: NodeSpec): Fragment {
   if (disk.name !== undefined) return byName(node.name, disk);
   const diskSelector = installDiskSelector(disk);
   if (diskSelector !== undefined) return { diskSelector };
-  // The legacy selector has no word for virtio; such VMs have one virtio disk, and its bus path says that it is one.
+  // The legacy selector has no virtio type. Such VMs have one virtio disk, so match it by bus path.
   const { type, ...others } = disk;
   return type === 'virtio' ? { diskSelector: { ...others, busPath: others.busPath ?? '/pci*/virtio*' } } : {};
 }
@@ -88,7 +88,7 @@ function byName(node: string, { name, ...others }: DiskSelector): Fragment {
   if (other === undefined) return { disk: name };
   throw new IchorError(
     'invalid-input',
-    `the install disk of ${node} has a name and ${other}: until 1.14 Talos takes one of the two`,
+    `the install disk of ${node} has a name and ${other}: Talos before 1.14 accepts only one of the two`,
     {
       hint: `Leave out \`name\` or \`${other}\`.`,
     },

@@ -13,7 +13,7 @@ import { compact, talosDocument, type Fragment, type Setting } from '../setting.
 export function hostnameSetting(node: NodeSpec, minor: TalosMinor): Setting {
   if (node.hasUnmanagedHostname === true) return { from: ['nodes', node.name], fragments: [] };
   const fragment = isAtLeastMinor(minor, '1.12')
-    ? // `auto: off` for once and all: the generated document says `stable`, which excludes a name.
+    ? // The generated document has `auto: stable`, which conflicts with a hostname.
       talosDocument('HostnameConfig', { auto: 'off', hostname: node.name })
     : { machine: { network: { hostname: node.name } } };
   return { from: ['nodes', node.name], isOwn: true, fragments: [fragment] };
@@ -28,12 +28,12 @@ export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor)
     ...(node.address.kind === 'static' && { isOwn: true }),
     fragments,
   });
-  // Talos runs DHCP on all links by itself until a document ends that.
+  // Talos runs DHCP on all links by default, unless a link document turns that off.
   if (isTalosDefault(links) && !patchesEndDhcp(node)) return setting([]);
   if (!isAtLeastMinor(minor, '1.12')) return setting([interfacesFragment(links)]);
   const documents = linkDocuments(links.filter(({ isAnyPhysical }) => !isAnyPhysical));
-  // For a VM that gets its MAC when it is made, no MAC or name is known: only the selector for physical links is right, and only the legacy
-  // document has it on every minor. Where no document ends default DHCP, links to be ignored must be in the legacy document too.
+  // A VM that gets its MAC at creation has no known MAC or link name. It needs the physical-link selector, which only v1alpha1 has on every
+  // minor. Ignored links also go in v1alpha1 if no document turns off default DHCP.
   const legacy = links.filter(({ isAnyPhysical, isIgnored }) => isAnyPhysical || (isIgnored && documents.length === 0));
   return setting(legacy.length > 0 ? [interfacesFragment(legacy), ...documents] : documents);
 }
@@ -48,7 +48,7 @@ function vipSetting({ link }: NodeSpec, ip: string | undefined, minor: TalosMino
   return { from, fragments: [fragment] };
 }
 
-/** Whether a patch of the node brings a document that ends DHCP on links that have no document. */
+/** True if one of the node's patches adds a document that turns off default DHCP. */
 function patchesEndDhcp(node: NodeSpec): boolean {
   if (node.patches.length === 0) return false;
   return createPatchReader()(node).documents.some(({ kind }) => endsDefaultDhcp(kind));

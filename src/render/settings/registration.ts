@@ -19,14 +19,14 @@ export function registrationSetting(node: NodeSpec, minor: TalosMinor): Setting 
     };
   }
   const isWorker = node.role === 'worker';
-  // A worker may not change taints once it is registered, and one refused update blocks its labels and its cordon too: there they
-  // are given to the kubelet, which registers with them.
+  // A worker may not change its taints after registration, and a rejected update also blocks its labels and cordon. So workers get their
+  // taints through the kubelet's `registerWithTaints`.
   const machine = compact({
     nodeLabels: labels,
     nodeAnnotations: annotations,
     ...(isWorker ? { kubelet: registeringKubelet(node) } : { nodeTaints: taints }),
   });
-  // One fragment: Talos takes its first document once in a patch.
+  // Use a single fragment: a patch may contain only one v1alpha1 document.
   return { from, fragments: Object.keys(machine).length > 0 ? [{ machine }] : [] };
 }
 

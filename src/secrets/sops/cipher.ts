@@ -1,6 +1,4 @@
-/**
- * One value encrypted as SOPS does it: AES-256-GCM with a nonce of 32 bytes, bound to the place of the value.
- */
+/** Encrypts one value as SOPS does: AES-256-GCM with a 32-byte nonce, bound to the value's path. */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import type { Random } from '../../base/system.ts';
 
@@ -26,7 +24,7 @@ export function encryptText(value: Decrypted, key: Uint8Array, place: string, ra
   return `ENC[AES256_GCM,data:${data.toString('base64')},iv:${iv.toString('base64')},tag:${tag.toString('base64')},type:${value.type}]`;
 }
 
-/** Undefined when the text is no SOPS value, or the key or the place is wrong. */
+/** Returns undefined if the text is not a SOPS value, or if the key or path is wrong. */
 export function decryptText(text: string, key: Uint8Array, place: string): Decrypted | undefined {
   const match = ENCRYPTED.exec(text);
   if (match === null) return undefined;
@@ -38,12 +36,12 @@ export function decryptText(text: string, key: Uint8Array, place: string): Decry
     const plain = Buffer.concat([decipher.update(Buffer.from(data, 'base64')), decipher.final()]);
     return { type, text: plain.toString('utf8') };
   } catch {
-    // GCM reports one failure for a wrong key, place, nonce or text; the caller knows which ones it used.
+    // GCM fails the same way for a wrong key, path, nonce or ciphertext, so the caller reports the error.
     return undefined;
   }
 }
 
-/** The additional data of a value: its keys joined by colons with one more behind; indices of lists do not count. */
+/** The GCM additional data of a value: its keys joined by colons, with a trailing colon. List indices are omitted. */
 export function placeOf(path: readonly string[]): string {
   return `${path.join(':')}:`;
 }

@@ -1,7 +1,6 @@
 /**
- * `.sops.yaml`: the recipients and the rule for a new file. The nearest one upwards counts, and in it the first rule whose path_regex
- * matches, as in `sops` (config/config.go). The search starts at the file and not in the working directory, so that the command finds the
- * same rule from everywhere.
+ * Finds the recipients and encryption rule for a new file. Like `sops` (config/config.go), it uses the first rule whose path_regex matches in
+ * the nearest `.sops.yaml`. The search starts at the file, so the result does not depend on the working directory.
  */
 import { isRecord } from '../../base/record.ts';
 import { dirname, join, relative, resolve } from 'node:path';

@@ -1,11 +1,11 @@
-/** The key that the values of a SOPS file are encrypted with, wrapped for each who may open it. */
+/** Wraps and unwraps the data key that encrypts the values of a SOPS file. */
 import { IchorError } from '../../base/errors.ts';
 import { decryptAge, encryptAge } from '../age.ts';
 import { type Identities } from '../identities.ts';
 import type { AgeEntry, SopsMetadata } from './metadata.ts';
 import { combineShares } from './shamir.ts';
 
-/** The data key for each recipient. */
+/** Encrypts the data key for each recipient. */
 export async function wrapKey(
   dataKey: Uint8Array,
   recipients: readonly string[],
@@ -41,7 +41,7 @@ export async function unwrapKey(metadata: SopsMetadata, file: string, identities
   const need =
     metadata.keyGroups === undefined
       ? `no key to open ${file}`
-      : `${file} opens with keys of ${threshold} of its ${groups.length} key groups, and there are those of ${parts.length}`;
+      : `${file} opens with keys of ${threshold} of its ${groups.length} key groups, but keys were found for only ${parts.length}`;
   throw new IchorError('secret-unavailable', `${need}; it is encrypted for ${fitting.join(', ')}`, {
     hint: `Looked in: ${identities.looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with the key of one of them.`,
   });

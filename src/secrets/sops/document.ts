@@ -1,6 +1,6 @@
 /**
- * A YAML text as SOPS sees it: its leaves in order with the keys above them, and its comments with the collection they belong to.
- * Everything has its place in the text, so that a change replaces only these characters and the rest stays as written.
+ * Parses YAML as SOPS sees it: leaves in order with their key paths, and comments with their owning collection. Each has its text offsets, so
+ * an edit leaves the rest of the file unchanged.
  */
 import { isRecord } from '../../base/record.ts';
 import {
@@ -29,20 +29,20 @@ export interface Leaf {
   /** Inside `{…}` or `[…]`, where an encrypted value must be quoted. */
   readonly isFlow: boolean;
   readonly isListItem: boolean;
-  /** Column of the collection around it. */
+  /** The column of the enclosing collection. */
   readonly indent: number;
 }
 
 export interface Comment {
-  /** Keys above the collection it belongs to. */
+  /** The key path of the collection that owns the comment. */
   readonly path: readonly string[];
   readonly start: number;
   readonly end: number;
-  /** Without the `#`. */
+  /** The comment's text without the `#`. */
   readonly text: string;
 }
 
-/** A block or flow collection that is open between two offsets. */
+/** A block or flow collection and its range in the text. */
 export interface Collection {
   readonly path: readonly string[];
   readonly kind: 'map' | 'list';
@@ -71,7 +71,8 @@ export function readSopsDocument(text: string, file: string): SopsDocument {
   const document = parseDocument(text, { schema: 'failsafe', keepSourceTokens: true });
   const root = document.contents;
   if (root === null) return { text, leaves: [], comments: [], collections: [], metadata: undefined };
-  if (!isMap(root)) throw new IchorError('invalid-input', `${file} is no map at its top; SOPS encrypts maps only`);
+  if (!isMap(root))
+    throw new IchorError('invalid-input', `${file} is not a map at the top level; SOPS encrypts maps only`);
   const walk: Walk = { file, text, leaves: [], collections: [] };
   const sops = root.items.find((pair) => keyOf(walk, pair) === METADATA_KEY);
   walkMap(walk, root, [], sops);
@@ -147,10 +148,10 @@ function scalarValue(node: Scalar, where: string): SopsValue {
 function keyOf(walk: Walk, pair: Pair): string {
   const { key } = pair;
   if (!isScalar(key))
-    throw new IchorError('invalid-input', `${walk.file} has a key that is no string; SOPS allows string keys only`);
+    throw new IchorError('invalid-input', `${walk.file} has a key that is not a string; SOPS allows string keys only`);
   const text = String(key.value ?? '');
   if (key.type === 'PLAIN' && resolvePlain(text).type !== 'str') {
-    throw new IchorError('invalid-input', `${walk.file} has the key ${text}, which is no string for SOPS`, {
+    throw new IchorError('invalid-input', `${walk.file} has the key ${text}, which SOPS does not read as a string`, {
       hint: `Write it in quotes: "${text}".`,
     });
   }
@@ -165,7 +166,7 @@ function collectionOf(walk: Walk, node: YAMLMap | YAMLSeq, path: readonly string
 function metadataOf(text: string, pair: Pair, isFlow: boolean): SopsDocument['metadata'] {
   const { key } = pair;
   const keyStart = isScalar(key) ? (key.range?.[0] ?? 0) : 0;
-  // In JSON the comma before it is removed with it.
+  // In JSON, the range includes the preceding comma so that both are removed together.
   const start = isFlow ? text.slice(0, keyStart).replace(/,\s*$/, '').length : keyStart;
   const value: unknown = nodeOf(pair.value)?.toJSON();
   const end = nodeOf(pair.value)?.range?.[1] ?? text.length;
@@ -202,7 +203,7 @@ function commentTokens(text: string): readonly (readonly [number, string])[] {
   return found;
 }
 
-/** For each comment: given the comments before it, the last character of content before an offset. */
+/** Returns a function that finds the last content character before an offset, skipping whitespace and the given comments. */
 function contentBefore(text: string, comments: readonly (readonly [number, string])[]): (offset: number) => number {
   return (offset) => {
     let end = text.slice(0, offset).trimEnd().length;
@@ -234,13 +235,13 @@ function ownerOf(walk: Walk, offset: number, lastContentBefore: (offset: number)
   if (nextOwner !== undefined && !hasBlankLine(text.slice(offset, at))) return nextOwner;
   const previous = lastContentBefore(lineStart);
   const around = collections.filter(({ start, end, isFlow }) => !isFlow && start <= previous && previous <= end);
-  // A list that begins in the column of its own key ends before a comment in that column, unless the comment follows it directly.
+  // A list at the same indentation as its key owns a comment in that column only if the comment directly follows the list.
   const isBesideKey = ({ kind, indent }: Collection, index: number): boolean =>
     kind === 'list' && indent === around[index - 1]?.indent;
   const last = around.at(-1);
   const isIndented = column > (at === undefined ? 0 : columnOf(text, at));
   const isBeside = last !== undefined && isBesideKey(last, around.length - 1) && column >= last.indent;
-  // Between content and something further left, without a blank line: the comment belongs to that content, at any depth.
+  // A comment between content and a less indented line, with no blank line, belongs to the preceding content at any depth.
   const isFootBefore = isIndented && !/^[^\n]*\n[ \t]*\r?\n/.test(text.slice(offset));
   const mayBeItems = isFootBefore || isBeside;
   if (last !== undefined && mayBeItems && isRightBehind(text.slice(previous + 1, offset), column)) return last;
@@ -257,13 +258,13 @@ function hasBlankLine(text: string): boolean {
   return /\n[ \t]*\r?\n/.test(text);
 }
 
-/** Whether there are only comments of this column between the end of some content and a comment. */
+/** True if every line between the content and the comment starts at `column`. */
 function isRightBehind(between: string, column: number): boolean {
   const lines = between.split('\n').slice(1, -1);
   return lines.every((line) => line.search(/\S/) === column);
 }
 
-/** Collections come from the outside in, so that the last that fits is the innermost. */
+/** Collections are ordered outermost first, so the last match is the innermost. */
 function innermost(collections: readonly Collection[], column: number): Collection | undefined {
   return collections.findLast((collection) => !collection.isFlow && collection.indent <= column);
 }

@@ -104,7 +104,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
     end: offset,
     text: `${lines.join('\n')} ${written(opened, leaf, wanted, context)}\n`,
   };
-  // Leaves that begin before the new one are included in the MAC before it.
+  // The MAC covers leaves in document order, so find the new leaf's index.
   const before = document.leaves.filter((existing) => existing.start < offset).length;
   return resealSops(opened, [splice], macLeaves(opened).toSpliced(before, 0, wanted), context);
 }

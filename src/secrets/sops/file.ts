@@ -1,6 +1,6 @@
 /**
- * SOPS files with age recipients: encrypted, opened, changed in place, given new keys. Only the characters of the values concerned
- * change; comments, order and the form of the rest stay. Checked against the real `sops` in test/real.
+ * Encrypts, decrypts, edits and re-keys SOPS files with age recipients. Edits keep comments, order and formatting. Tested against the real
+ * `sops` in test/real.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
@@ -21,7 +21,7 @@ export interface SopsEncryption {
 }
 
 export interface SopsContext {
-  /** For messages. */
+  /** The file name shown in messages. */
   readonly file: string;
   readonly now: Date;
   readonly random: Random;
@@ -98,7 +98,7 @@ export async function openSops(text: string, file: string, identities: Identitie
   return opened;
 }
 
-/** Each document has the sops block of the whole file, whose MAC is over the values of them all. */
+/** Each document repeats the file's sops block, whose MAC covers the values of all documents. */
 async function openDocuments(
   texts: readonly string[],
   file: string,
@@ -136,7 +136,7 @@ function plainText(opened: OpenedSops): string {
   for (const { leaf, value, isEncrypted } of opened.values) {
     if (value.type === 'comment') splices.push(commentItem(text, leaf, value.text));
     else if (isEncrypted && !isEmpty(value)) {
-      // Behind a block scalar there is no room for the comment that follows on the same line.
+      // A value followed by a comment on the same line cannot be written as a block scalar.
       const isFollowed = /^[ \t]*#/.test(text.slice(leaf.end));
       splices.push({ start: leaf.start, end: leaf.end, text: plainScalar(value, { ...leaf, isFollowed }) });
     }
@@ -150,7 +150,7 @@ function plainText(opened: OpenedSops): string {
   return applySplices(text, splices);
 }
 
-/** Also of a file with several documents, and of one that is none: SOPS keeps its text as the value `data`. */
+/** Also handles multi-document files, and unstructured files, whose text SOPS stores under `data`. */
 export async function decryptSops(text: string, file: string, identities: Identities): Promise<string> {
   const texts = text.split(/^---\s*?\n/m).filter((part) => part.trim() !== '');
   const opened = await openDocuments(texts.length > 1 ? texts : [text], file, identities);
@@ -160,7 +160,7 @@ export async function decryptSops(text: string, file: string, identities: Identi
   return opened.map((one) => plainText(one)).join('---\n');
 }
 
-/** The data key and everything encrypted with it made new; recipients stay unless others are given. */
+/** Re-encrypts the file with a new data key. The recipients stay unless others are given. */
 export async function rotateSops(
   opened: OpenedSops,
   context: SopsContext,
@@ -171,7 +171,7 @@ export async function rotateSops(
   if (metadata.otherKeys.length > 0) {
     throw new IchorError(
       'invalid-input',
-      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}, for which no new key can be wrapped here`,
+      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}, for which Ichor cannot wrap a new key`,
       {
         hint: 'Use sops rotate, or remove those keys first.',
       },
@@ -189,8 +189,8 @@ export async function rotateSops(
 }
 
 /**
- * The same data key wrapped for other recipients (`sops updatekeys`). Who is dropped keeps the data key that he once had: rotate
- * as well when that matters.
+ * Wraps the same data key for other recipients (`sops updatekeys`). A removed recipient may still know the data key, so also rotate if that
+ * matters.
  */
 export async function changeRecipients(opened: OpenedSops, recipients: readonly string[]): Promise<string> {
   const { document, metadata } = opened;
@@ -198,7 +198,7 @@ export async function changeRecipients(opened: OpenedSops, recipients: readonly 
   if (metadata.otherKeys.length > 0 || document.metadata === undefined) {
     throw new IchorError(
       'invalid-input',
-      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}; its keys are not changed here`,
+      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}, so Ichor cannot change its keys`,
       {
         hint: 'Use sops updatekeys.',
       },
@@ -216,14 +216,14 @@ function refuseKeyGroups({ file, metadata }: OpenedSops): void {
   if (metadata.keyGroups === undefined) return;
   throw new IchorError(
     'invalid-input',
-    `${file} splits its key among key groups, which is read but not made again here`,
+    `${file} splits its key among key groups, which Ichor can read but not change`,
     {
       hint: 'Use sops rotate or sops updatekeys.',
     },
   );
 }
 
-/** The text after some splices whose leaves now mean `values`: time and MAC are renewed, nothing else of the sops block. */
+/** Applies the splices, and updates only the timestamp and MAC in the sops block. `leaves` are the values after the edit. */
 export function resealSops(
   opened: OpenedSops,
   splices: readonly Splice[],
@@ -270,7 +270,7 @@ export function requireMatcher(rule: EncryptionRule, file: string): (path: reado
   if (matcher !== undefined) return matcher;
   throw new IchorError(
     'invalid-input',
-    `${file}: ${rule.key} is a rule over comments, which is read but not written here`,
+    `${file}: ${rule.key} is a rule over comments, which Ichor can read but not write`,
     {
       hint: 'Use encrypted_regex or unencrypted_regex, or change the file with sops itself.',
     },
@@ -324,7 +324,7 @@ function isValue(opened: OpenedLeaf): opened is OpenedLeaf & MacLeaf {
   return opened.value.type !== 'comment';
 }
 
-/** Tries the place by the rule first, then every other one: yaml.v3 attaches some comments to other places than they seem to have. */
+/** Tries the expected path first, then all others, because yaml.v3 attaches some comments to unexpected collections. */
 function openComment(comment: Comment, document: SopsDocument, dataKey: Uint8Array): string | undefined {
   if (!isEncryptedText(comment.text)) return undefined;
   const places = new Set([comment.path, ...document.collections.map(({ path }) => path)].map(placeOf));
@@ -335,7 +335,7 @@ function openComment(comment: Comment, document: SopsDocument, dataKey: Uint8Arr
   return undefined;
 }
 
-/** SOPS writes comments inside lists as items; the item becomes the comment again. */
+/** SOPS stores a comment inside a list as a list item. This turns the item back into a comment. */
 function commentItem(text: string, leaf: Leaf, comment: string): Splice {
   return { start: text.lastIndexOf('-', leaf.start), end: leaf.end, text: `#${comment}` };
 }
@@ -355,7 +355,7 @@ function sealed(mac: string, dataKey: Uint8Array, context: SopsContext): Pick<So
   return { lastModified, mac: encryptText({ type: 'str', text: mac }, dataKey, lastModified, context.random) };
 }
 
-/** Go reads the time and writes it again before it binds the MAC to it: a zone of +00:00 becomes Z. */
+/** Normalises the timestamp as Go does before binding the MAC to it: +00:00 becomes Z. */
 function goTime(text: string): string {
   return text.replace(/\.\d+/, '').replace(/[-+]00:00$/, 'Z');
 }

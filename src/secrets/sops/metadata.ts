@@ -1,6 +1,6 @@
 /**
- * The `sops:` block of a file: who can open it, by which rule values are encrypted, and the MAC. Written in the order and form of
- * sops 3.13 (stores/stores.go), so that the real program's next edit makes no needless difference.
+ * A file's `sops:` block: recipients, encryption rule and MAC. It is written in the order and format of sops 3.13 (stores/stores.go), so that
+ * a later edit with sops gives a minimal diff.
  */
 import { isRecord } from '../../base/record.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -15,14 +15,14 @@ export interface AgeEntry {
   readonly enc: string;
 }
 
-/** The data key is split among groups, and opens when so many of them give their part. */
+/** The data key is split among groups; `threshold` of them are needed to recover it. */
 export interface KeyGroups {
   readonly groups: readonly (readonly AgeEntry[])[];
   readonly threshold: number;
 }
 
 export interface SopsMetadata {
-  /** Of all groups, where there are several. */
+  /** The age entries of all key groups. */
   readonly age: readonly AgeEntry[];
   readonly keyGroups?: KeyGroups;
   /** Names of key kinds other than age that can open the file as well (`pgp`, `kms` …). */

@@ -43,7 +43,7 @@ export function ruleMatcher(rule: EncryptionRule): ((path: readonly string[]) =>
   }
 }
 
-/** The one rule among a record's keys, or the default; two of them are refused as SOPS refuses them. */
+/** Returns the rule that a record sets, or the default. Like SOPS, rejects more than one rule. */
 export function ruleOf(record: Readonly<Record<string, unknown>>, what: string): EncryptionRule {
   const given = RULE_KEYS.flatMap((key) => {
     const value = record[key];
@@ -58,7 +58,7 @@ export function ruleOf(record: Readonly<Record<string, unknown>>, what: string):
   return given[0] ?? DEFAULT_RULE;
 }
 
-/** Go's expressions as far as they mean the same here: flags at the beginning are kept, `(?i)` counts to the end of its group. */
+/** Converts a Go regular expression to JavaScript. Leading flags are kept, and an inner `(?i)` applies to the end of its group. */
 export function goRegExp(pattern: string): RegExp {
   const flags = /^\(\?([ims]+)\)/.exec(pattern);
   const body = withoutCaseFlags(flags === null ? pattern : pattern.slice(flags[0].length))
@@ -68,13 +68,13 @@ export function goRegExp(pattern: string): RegExp {
     return new RegExp(body, `u${flags?.[1] ?? ''}`);
   } catch (cause) {
     throw new IchorError('invalid-input', `the expression "${pattern}" cannot be read`, {
-      hint: 'Use what Go and JavaScript have in common.',
+      hint: 'Use regular expression syntax that both Go and JavaScript support.',
       cause,
     });
   }
 }
 
-/** JavaScript has no flags inside of an expression: where they apply, each letter is written in both cases. */
+/** JavaScript has no inline flags, so each letter under `(?i)` is expanded to both cases. */
 function withoutCaseFlags(pattern: string): string {
   if (!/\(\?i[:)]/.test(pattern)) return pattern;
   const outer: boolean[] = [];

@@ -3,7 +3,7 @@
  * the value at 0 of a polynomial over GF(2⁸); a share has its values at one x, and x itself at the end.
  */
 
-/** The secret, when there are as many shares as it was split for; else something else, which the caller's MAC tells. */
+/** Recovers the secret. Too few shares give a wrong result, which the caller detects through the MAC. */
 export function combineShares(shares: readonly Uint8Array[]): Uint8Array {
   const length = Math.min(...shares.map((share) => share.length)) - 1;
   const points = shares.map((share) => share[share.length - 1] ?? 0);
@@ -15,7 +15,7 @@ export function combineShares(shares: readonly Uint8Array[]): Uint8Array {
   );
 }
 
-/** In the field of AES: x⁸ + x⁴ + x³ + x + 1. */
+/** Multiplies in the AES field, modulo x⁸ + x⁴ + x³ + x + 1. */
 function times(left: number, right: number): number {
   let [product, factor] = [0, left];
   for (let bits = right; bits > 0; bits >>= 1) {
@@ -25,7 +25,7 @@ function times(left: number, right: number): number {
   return product;
 }
 
-/** Every element but 0 to the 254th is its inverse. */
+/** Divides in GF(2⁸), where the inverse of a non-zero x is x^254. */
 function over(left: number, right: number): number {
   let inverse = 1;
   for (let count = 0; count < 254; count += 1) inverse = times(inverse, right);

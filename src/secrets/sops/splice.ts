@@ -10,7 +10,7 @@ export interface Splice {
   readonly text: string;
 }
 
-/** Applies replacements that do not overlap, in any order. One inside another (a comment in a replaced block) is moved behind it. */
+/** Applies replacements given in any order. A replacement nested in another (a comment in a replaced block) is written after it. */
 export function applySplices(text: string, splices: readonly Splice[]): string {
   let result = '';
   let at = 0;
@@ -22,7 +22,7 @@ export function applySplices(text: string, splices: readonly Splice[]): string {
     }
     result += withBehind(text.slice(at, splice.start), behind) + splice.text;
     behind = '';
-    // A block scalar's range takes its line end with it.
+    // A block scalar's range includes its trailing newline.
     if (text.slice(splice.start, splice.end).endsWith('\n') && splice.text !== '' && !splice.text.endsWith('\n')) {
       behind = '\n';
     }
@@ -39,7 +39,7 @@ function withBehind(next: string, behind: string): string {
 export interface ScalarPlace {
   readonly isFlow: boolean;
   readonly indent: number;
-  /** Something follows on the same line, so that a text of several lines must be quoted. */
+  /** True if more text follows on the same line, so a multi-line string must be quoted. */
   readonly isFollowed?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What a YAML scalar means to the `sops` program: it reads with Go's yaml.v3, whose plain scalars differ from YAML 1.2 and from
- * JavaScript's libraries (octals, underscores, dates). The MAC runs over these values, so that every difference would break it.
+ * Resolves YAML scalars as `sops` does. It uses Go's yaml.v3, which differs from YAML 1.2 and JavaScript libraries on octals, underscores and
+ * dates. The MAC covers the resolved values, so any difference would break it.
  */
 import { IchorError } from '../../base/errors.ts';
 
@@ -27,7 +27,7 @@ export function resolvePlain(text: string): SopsValue {
   return timeOf(text) ?? numberOf(text.replaceAll('_', '')) ?? { type: 'str', text };
 }
 
-/** A value of JavaScript as it is handed in by callers. */
+/** Converts a JavaScript value to a SOPS value. */
 export function valueOf(value: string | number | bigint | boolean | null): SopsValue {
   if (value === null) return { type: 'null' };
   if (typeof value === 'string') return { type: 'str', text: value };
@@ -87,7 +87,7 @@ function timeOf(text: string): SopsValue | undefined {
   if (match === null) return undefined;
   const [, year = '', month = '', day = '', hour, minute = '', second = '', fraction = '', zone] = match;
   const hasTime = hour !== undefined;
-  // With a space between date and time, yaml.v3 knows no zone.
+  // yaml.v3 requires a zone if `T` separates date and time, and allows none if a space does.
   if (hasTime && text.includes(' ') === (zone !== undefined)) return undefined;
   const pad = (part: string): string => part.padStart(2, '0');
   const date = `${year}-${pad(month)}-${pad(day)}`;

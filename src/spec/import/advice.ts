@@ -1,4 +1,4 @@
-/** Notes on what an imported file will not do by itself: for the next node, the next install, or its hardware. */
+/** Import notes about manual follow-up work for future nodes, future installs or special hardware. */
 import { valueAt } from '../patch-facts.ts';
 import { jsonText, type SpecDraft } from './draft.ts';
 import type { FactoredSpec } from './factored.ts';
@@ -15,7 +15,7 @@ export function adviceOn(draft: SpecDraft, spec: FactoredSpec): readonly ImportN
   ];
 }
 
-/** Stands under `endpoint.outside` for an address of the cluster itself that has no port. */
+/** The `endpoint.outside` text used when the endpoint is a cluster address without a port. */
 export const ON_PORT_443 = 'whatever forwards port 443 to 6443';
 
 function check(place: string, what: string, reason: string): ImportNote {
@@ -35,7 +35,7 @@ function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
     .map(({ name }) => check(name, '`links`', 'no class has them, so a new node needs its own'));
 }
 
-/** The kernel module also shows a GPU where only the id of the schematic is known. */
+/** Also checks for the kernel module, which reveals a GPU even if only the schematic id is known. */
 function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] {
   const reason =
     'add `features: { nvidia: {} }` with your `branch` and `driver`, so that `ichor status` checks the GPU. It replaces the NVIDIA extensions and modules';

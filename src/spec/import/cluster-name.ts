@@ -1,4 +1,7 @@
-/** Talos takes any text as the name of a cluster; the cluster file takes a DNS label. An accent is one and the same however it was typed. */
+/**
+ * Converts a Talos cluster name, which can be any text, to the DNS label that the cluster file needs. Accents are stripped in either Unicode
+ * form.
+ */
 export function clusterNameOf(written: string): string {
   const name = written
     .normalize('NFD')

@@ -1,4 +1,4 @@
-/** What the config of a control plane says of the whole cluster, in the keys of the cluster file. */
+/** Extracts cluster-wide settings from a control plane's config, as cluster file keys. */
 import { IPV4_RANGES } from '../default-ranges.ts';
 import { valueAt } from '../patch-facts.ts';
 import { CONTROL_PLANE_KEY, documentsOf, effectiveOf, legacyOf } from './config-words.ts';
@@ -11,7 +11,7 @@ export function clusterNameIn(plane: MachineConfig): string {
   return asText(valueAt(legacyOf(plane), 'cluster', 'clusterName') ?? cluster?.['clusterName']) ?? 'cluster';
 }
 
-/** Keys of `network`, where they differ from the defaults. KubePrism and discovery count only if all machines agree. */
+/** The `network` keys that differ from the defaults. KubePrism and discovery are turned off only if all machines have them off. */
 export function networkWords(plane: MachineConfig, all: readonly MachineConfig[]): PlainMap {
   const { kubernetes } = effectiveOf(plane);
   const configs = all.map(effectiveOf);

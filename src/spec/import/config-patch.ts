@@ -8,7 +8,7 @@ import { isRecord } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
 import type { PlainMap } from './plain-yaml.ts';
 
-/** One value of the config that has to become another. */
+/** One config value to set or delete. */
 export interface Change {
   /** `v1alpha1` or `kind/name`. */
   readonly document: string;
@@ -33,7 +33,7 @@ export function configChanges(from: readonly Document[], to: readonly Document[]
   return changes;
 }
 
-/** One document each, in the order of the changes; a deletion comes before the value that replaces it. */
+/** Groups the changes into patches by document. Deletions come before the values that replace them. */
 export function patchesOf(changes: readonly Change[]): readonly PlainMap[] {
   const deletes = new Map<string, Record<string, unknown>>();
   const sets = new Map<string, Record<string, unknown>>();
@@ -83,7 +83,7 @@ type ChangeTarget = Pick<Change, 'document' | 'header' | 'path'>;
 
 function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]): void {
   if (jsonText(from) === jsonText(to)) return;
-  // Where Talos hands values on as they are, an empty list or map is a setting.
+  // In fields that Talos passes through verbatim, an empty list or map is meaningful.
   const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM.test(key));
   const hasKeys = isRecord(to) && Object.keys(to).length > 0;
   if (hasKeys && (isRecord(from) || isEmpty(from))) {

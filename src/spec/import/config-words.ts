@@ -1,4 +1,4 @@
-/** What a machine config says of the versions, the install and the Kubernetes Node, in the keys of the cluster file. */
+/** Extracts versions, install settings and Kubernetes Node settings from a machine config, as cluster file keys. */
 import { diskPathOf } from '../../talos/disk-path.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
@@ -25,7 +25,10 @@ export interface ConfigVersions {
   readonly kubernetes: string | undefined;
 }
 
-/** By the tags of the installer and the kubelet. An upgrade leaves the installer's tag behind: what the node says comes first. */
+/**
+ * Reads the versions from the installer and kubelet image tags. Versions reported by the node win, because an upgrade does not update the
+ * installer tag.
+ */
 export function versionsOf(config: MachineConfig): ConfigVersions {
   const { installer, kubernetes } = effectiveOf(config);
   return {
@@ -43,13 +46,13 @@ export function installWord(config: MachineConfig): PlainMap | undefined {
   const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
   const install = valueAt(legacyOf(config), 'machine', 'install');
   const disk = config.facts?.installDisk ?? configuredDisk(config);
-  // Unset means true in the document, and false in the older field.
+  // `wipe` defaults to true in the document, and to false in the legacy field.
   const provisioning = valueAt(unattended, 'provisioning');
   const wipe = provisioning === undefined ? valueAt(install, 'wipe') === true : valueAt(provisioning, 'wipe') !== false;
   return disk === undefined ? undefined : { disk, ...(wipe && { wipe }) };
 }
 
-/** Talos takes the selector where a config has a path as well. */
+/** If a config has both a selector and a path, Talos uses the selector. */
 export function configuredDisk(config: Documents): string | PlainMap | undefined {
   const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
   const match = asText(valueAt(unattended, 'provisioning', 'diskSelector', 'match'));
@@ -60,7 +63,7 @@ export function configuredDisk(config: Documents): string | PlainMap | undefined
   return asText(valueAt(install, 'disk')) || undefined;
 }
 
-/** One list for both certificates: more names than before in the one, never fewer. */
+/** Merges the SANs of both certificates, so each may gain names but never loses any. */
 export function certificateNames(config: MachineConfig): readonly string[] {
   return [...new Set(effectiveOf(config).kubernetes.certSANs)];
 }
@@ -77,10 +80,10 @@ export function timeservers(config: MachineConfig): readonly string[] {
 }
 
 export const CONTROL_PLANE_KEY = 'node-role.kubernetes.io/control-plane';
-/** Talos gives them to every control plane. */
+/** Label and taint keys that Talos adds to every control plane. */
 const OF_TALOS = [CONTROL_PLANE_KEY, 'node.kubernetes.io/exclude-from-external-load-balancers'];
 
-/** `labels`, `annotations` and `taints`. */
+/** Extracts the node's `labels`, `annotations` and `taints`. */
 export function registrationWords(config: MachineConfig): PlainMap {
   const [document] = documentsOf(config, 'KubeNodeConfig');
   const machine = valueAt(legacyOf(config), 'machine');

@@ -1,4 +1,4 @@
-/** Why an imported file may render to something else than the old tool made, and whether Talos does the same with either. */
+/** Known reasons why an imported file renders differently from the old tool's output, and whether the difference changes Talos' behaviour. */
 import { durationText } from '../../talos/meta/duration.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
@@ -7,11 +7,11 @@ import { isOnlyOff } from './off-by-default.ts';
 import { sameImage, STOCK_IMAGE } from './image-references.ts';
 
 export interface Found {
-  /** Empty where it is not known. */
+  /** The node's name, or empty if unknown. */
   readonly node: string;
   readonly document: string;
   readonly path: string;
-  /** The same as keys and positions. */
+  /** `path` split into keys and list indices. */
   readonly steps: readonly string[];
   readonly was: unknown;
   readonly is: unknown;
@@ -27,7 +27,7 @@ export interface Reason {
   readonly isSameMeaning: boolean;
 }
 
-/** The first that fits. */
+/** Returns the first matching reason. */
 export function reasonOf(found: Found): Reason | undefined {
   return REASONS.find(({ matches }) => matches(found));
 }
@@ -41,7 +41,7 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ document, path, was, is }) => LINKS.test(document) && path === 'up' && was === undefined && is === true,
-    reason: 'a link that is configured comes up by itself; Ichor says so',
+    reason: 'a link that is configured comes up by default; Ichor makes that explicit',
     isSameMeaning: true,
   },
   {
@@ -58,34 +58,34 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was, is }) =>
       /interfaces\[\d+\](\.vlans\[\d+\])?\.dhcp$/.test(path) && was === undefined && is === false,
-    reason: 'an interface without `dhcp` has none; Ichor says so',
+    reason: 'an interface without `dhcp` has DHCP off; Ichor makes that explicit',
     isSameMeaning: true,
   },
   {
     matches: ({ was, is }) => sameCard(was, is),
-    reason: 'the card goes by its permanent address: the VLANs and bonds over it have the same `hardwareAddr`',
+    reason: 'the card is selected by its permanent address: the VLANs and bonds over it have the same `hardwareAddr`',
     isSameMeaning: true,
   },
   {
     matches: ({ path, was, is }) =>
       /addresses\[\d+\]$/.test(path) && is === `${was}/${String(was).includes(':') ? 128 : 32}`,
-    reason: 'an address without a prefix is itself alone; Ichor says so',
+    reason: 'an address without a prefix is a single host; Ichor makes that explicit',
     isSameMeaning: true,
   },
   {
     matches: ({ path, was, is }) =>
       /routes\[\d+\]\.network$/.test(path) && (was ?? '') === '' && (is === '0.0.0.0/0' || is === '::/0'),
-    reason: 'a route without a network is the default route; Ichor says so',
+    reason: 'a route without a network is the default route; Ichor makes that explicit',
     isSameMeaning: true,
   },
   {
     matches: (found) => {
       const { was, is } = found;
       const isPlain = typeof was === 'number' || typeof was === 'boolean';
-      // Where Talos hands a value on as it is (`kubelet.extraConfig`), a number is no text.
+      // In fields that Talos passes through verbatim (`kubelet.extraConfig`), a number and a string differ.
       return isPlain && String(was) === is && fieldKind(found) === 'string';
     },
-    reason: 'Talos reads a text there, with quotes or without',
+    reason: 'Talos reads this field as a string, quoted or not',
     isSameMeaning: true,
   },
   {
@@ -254,7 +254,7 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ path, was, is }) => sameEntries(was, is) && IN_ORDER.test(path),
-    reason: 'the same entries in another order, and the first ones count for more',
+    reason: 'the same entries in another order, and earlier entries take precedence',
     isSameMeaning: false,
   },
   {
@@ -277,7 +277,7 @@ const REASONS: readonly Reason[] = [
             'machine.features.kubePrism',
             valueAt(configs.is.get(document), 'machine', 'features', 'kubePrism'),
           ))),
-    reason: 'it is off unless a config switches it on; the file says so',
+    reason: 'this setting is off by default; the file makes that explicit',
     isSameMeaning: true,
   },
   {
@@ -333,7 +333,7 @@ function hasManifestOf(document: unknown, documents: Documents): boolean {
   );
 }
 
-/** Beside its kind. */
+/** True if the document has only `apiVersion`, `kind` and, if given, `flag` set to true. */
 function saysNoMoreThan(document: Readonly<Record<string, unknown>>, flag?: string): boolean {
   const isKnown = Object.keys(document).every((own) => own === 'apiVersion' || own === 'kind' || own === flag);
   return isKnown && (flag === undefined || document[flag] === true);
@@ -388,7 +388,7 @@ function hasNetwork(documents: Documents): boolean {
   );
 }
 
-/** `key=value:Effect`, from either of the two places of a config. */
+/** Collects taints as `key=value:Effect` from `nodeTaints` and `registerWithTaints`. */
 function taintsOf(documents: Documents): readonly string[] {
   const legacy = documents.get('v1alpha1');
   const named = valueAt(legacy, 'machine', 'nodeTaints');
@@ -405,7 +405,7 @@ function taintsOf(documents: Documents): readonly string[] {
   return [...own, ...others];
 }
 
-/** The text with something in place of each variable. */
+/** True if `is` equals `was` with its variables substituted. */
 function isFilled(was: string, is: string): boolean {
   const parts = was.split(/\$\{[^}]*\}|\$[A-Za-z_]\w*/);
   if (parts.length < 2) return false;

@@ -18,7 +18,7 @@ export interface ConfigDifference {
   readonly was?: string;
   readonly is?: string;
   readonly reason: string;
-  /** Talos does the same with either. */
+  /** True if Talos behaves the same with both values. */
   readonly isSameMeaning: boolean;
 }
 
@@ -62,7 +62,7 @@ function byName(documents: readonly NamedDocument[]): ReadonlyMap<string, unknow
   );
 }
 
-/** Values are compared by their text. */
+/** Sorts keys recursively, because values are compared as JSON text. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isRecord(value)) return value;

@@ -1,26 +1,26 @@
-/** A cluster file in the making: what an importer has found out about the cluster and each node. */
+/** A draft cluster file: the data that an importer has collected about the cluster and each node. */
 import type { Role } from '../model.ts';
 import type { PlainMap } from './plain-yaml.ts';
 import type { Remark } from './remarks.ts';
 
 export interface DraftPatch {
   readonly text: string;
-  /** `@path` of a file that can be named instead. */
+  /** The `@path` of a file that can be referenced instead of inlining the text. */
   readonly reference?: string;
-  /** The file as it is, where its variables keep it from being named: once they are references, it can be. */
+  /** The original file, if it contains variables. It can be referenced once those variables are declared as references. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
-  /** The text already has its `${NAME}`: a value in it that equals a variable's is there by chance. False: it must not be. */
+  /** True if the text already uses `${NAME}`, so a literal that equals a variable's value is a coincidence. False rules out such a coincidence. */
   readonly hasOwnVariables?: boolean;
   /**
-   * Who else may get it. `any-role`: every node, also one of a role that the cluster does not have yet. `these`: only the machines that
-   * have it, never a new one. Default: every machine of a role in which all have it.
+   * How widely the patch may be shared. `any-role`: all nodes, even of a role that the cluster lacks so far. `these`: only the nodes that have
+   * it now. Default: a whole role, if all its nodes have the patch.
    */
   readonly reach?: 'any-role' | 'these';
-  /** The old project's file that gave it to every node of a role, including future ones. */
+  /** The file in the old project that applied this patch to every node of a role, including future nodes. */
   readonly sharedFile?: string;
   /** One line, written above the patch. */
   readonly comment?: string;
-  /** Comments of the old files about it. */
+  /** Comments on this patch in the old files. */
   readonly remarks?: readonly Remark[];
 }
 
@@ -31,7 +31,7 @@ export interface DraftNode {
   /** Applied in order; `shared` ones go to the class when every machine of the role has the same. */
   readonly sharedPatches: readonly DraftPatch[];
   readonly patches: readonly DraftPatch[];
-  /** About the node (empty path) and its values. */
+  /** Imported comments on the node (empty path) and its values. */
   readonly remarks?: readonly Remark[];
 }
 
@@ -43,7 +43,7 @@ export interface SpecDraft {
   readonly patches: readonly DraftPatch[];
   /** One line beside a top-level key. */
   readonly comments: Readonly<Record<string, string>>;
-  /** About the cluster's values; `nodes`, `classes` and the name of a class are places too. */
+  /** Imported comments on cluster values. A path may also be `nodes`, `classes` or a class name. */
   readonly remarks?: readonly Remark[];
 }
 

@@ -12,7 +12,10 @@ export interface ImportedPlane {
   readonly documents: readonly Document[];
 }
 
-/** The URL keeps its text, which is also the issuer of service-account tokens. It is `outside` unless a control plane has its host. */
+/**
+ * The URL is kept verbatim, because it is also the service-account token issuer. It is marked `outside` unless its host belongs to a control
+ * plane and it has a port.
+ */
 export function endpointWord(url: string, planes: readonly ImportedPlane[]): unknown {
   if (!URL.canParse(url))
     throw new IchorError('invalid-input', `the endpoint ${JSON.stringify(url)} is no URL`, {

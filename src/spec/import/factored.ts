@@ -26,7 +26,7 @@ export interface FactoredNode extends DraftClass {
   readonly className: string;
 }
 
-/** Keys that a class can have; for those that the cluster level has too, the name there. */
+/** The keys that can be moved to a class. */
 const CLASS_KEYS = [
   'platform',
   'hardware',
@@ -51,10 +51,10 @@ const NETWORK_ORDER =
     ' ',
   );
 
-/** A node while it is worked on: values that were moved to the cluster or a class are taken out. */
+/** A node during factoring, without the values already moved to the cluster or a class. */
 interface RankedNode extends FactoredNode {
   readonly role: Role;
-  /** How many of its patches, from the first on, are its role's. */
+  /** The number of leading patches that come from the node's role. */
   readonly ofRole: number;
 }
 
@@ -62,7 +62,7 @@ export function factored(draft: SpecDraft): FactoredSpec {
   const all = draft.nodes.map(machineOf);
   const roles = (['controlplane', 'worker'] as const).filter((role) => all.some((node) => node.role === role));
   const isForRole = ({ reach }: DraftPatch): boolean => reach !== 'these';
-  // What all control planes have is not proven to fit a worker.
+  // A patch shared by all control planes may not suit a future worker.
   const isForAll = roles.length > 1 ? isForRole : ({ reach }: DraftPatch): boolean => reach === 'any-role';
   const everywhere = lifted(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
   const classes: DraftClass[] = [];
@@ -136,7 +136,7 @@ function lifted(
   };
 }
 
-/** With what is said about it at any of the machines. */
+/** Returns the patch with its comments from all of the machines. */
 function mergedPatch(machines: readonly RankedNode[], key: string): readonly DraftPatch[] {
   const same = machines.flatMap(({ patches }) => patches.filter((patch) => patchKey(patch) === key));
   const [first] = same;
@@ -164,7 +164,7 @@ function commonValues(nodes: readonly RankedNode[], keys: readonly string[]): Pl
   const [first, ...others] = nodes;
   if (first === undefined || others.length === 0) return {};
   const isSame = (key: string): boolean => others.every(({ values }) => sameJson(values[key], first.values[key]));
-  // A new node of the class would name a link that it does not have.
+  // Share `link` only together with `links`, or a new node of the class would refer to a link that it lacks.
   const isShared = (key: string): boolean => isSame(key) && (key !== 'link' || isSame('links'));
   return Object.fromEntries(
     keys.filter((key) => first.values[key] !== undefined && isShared(key)).map((key) => [key, first.values[key]]),

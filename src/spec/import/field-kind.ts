@@ -1,15 +1,15 @@
-/** The type in which Talos reads a value of a machine config. */
+/** Looks up the type of a machine config field. */
 import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
 
 export interface Field {
   /** `v1alpha1`, `LinkConfig/eth0` */
   readonly document: string;
-  /** Keys and positions. */
+  /** The field's path, as keys and list indices. */
   readonly steps: readonly string[];
 }
 
-/** `any` where Talos hands the value on as it is, or does not know the field. */
+/** Returns `any` if Talos passes the value through verbatim or does not know the field. */
 export function fieldKind({ document, steps }: Field): 'string' | 'duration' | 'any' | 'other' {
   // The newest minor still has the fields of the older ones.
   const table = documentTable(NEWEST.minor);

@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts';
 
 const WIDTH = 118;
 
-/** Each error once, even if many nodes have it. */
+/** Writes each error once, even if it affects many nodes. */
 export function withFixes(text: string, findings: readonly Finding[], file: string): string {
   const places = placesIn(text);
   const comments = new Map<number, Set<string>>();
@@ -23,7 +23,7 @@ export function withFixes(text: string, findings: readonly Finding[], file: stri
     .join('\n');
 }
 
-/** Inside a text of several lines a comment would be a part of it: it goes above the line where the text begins. */
+/** Maps a line inside a block scalar to the block's first line, because a comment inside would become part of the value. */
 function placesIn(text: string): (line: number) => number {
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { lineCounter, prettyErrors: false });

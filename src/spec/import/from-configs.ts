@@ -1,6 +1,6 @@
 /**
- * From machine configs to the keys of a cluster file: name, endpoint, versions, network, addresses, install disk, image. `withPatches`
- * (remainder.ts) adds the rest, once it is known what these keys render to.
+ * Derives cluster file keys from machine configs: name, endpoint, versions, network, addresses, install disk and image. `withPatches`
+ * (remainder.ts) adds the rest after these keys are rendered.
  */
 import { IchorError } from '../../base/errors.ts';
 import { DNS_NAME, hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
@@ -28,9 +28,9 @@ import { without } from './talhelper/devices.ts';
 
 export interface ConfigsDraft {
   readonly draft: SpecDraft;
-  /** By the name of the node. */
+  /** Configs by node name. */
   readonly configs: ReadonlyMap<string, MachineConfig>;
-  /** For a node whose config says "any physical link": the card that the file names in its place. */
+  /** Maps each node whose config selects "any physical link" to the card that the file names instead. */
   readonly cards: ReadonlyMap<string, string | undefined>;
   readonly notes: readonly ImportNote[];
 }
@@ -42,7 +42,7 @@ export interface DraftOptions {
   readonly source: string;
   /** `platform`, `image` and `boot` of a machine. */
   readonly imageOf?: (config: MachineConfig) => PlainMap;
-  /** Whether a key renders to something else than the node's config has: its settings are then left to patches. `vip` is `network.vip`. */
+  /** Returns true if a key would render differently from the node's config, so patches must carry its settings. `vip` means `network.vip`. */
   readonly isUnfit?: (node: string, key: Key | 'vip') => boolean;
 }
 
@@ -50,7 +50,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   const plane = all.find(({ role }) => role === 'controlplane');
   if (plane === undefined)
     throw new IchorError('invalid-input', 'there is no config of a control plane among these', {
-      hint: 'A worker’s config does not say what the cluster is.',
+      hint: 'A worker’s config lacks the cluster-wide settings.',
     });
   const configs = new Map<string, MachineConfig>();
   for (const config of all) configs.set(freeName(config, configs), config);
@@ -105,7 +105,7 @@ function linksOf({ config, takes }: ImportedNode, vip: string | undefined): Link
   return takes('links') ? linkWords(config, config.role === 'controlplane' ? vip : undefined) : undefined;
 }
 
-/** The one that every control plane has where `network.vip` puts it. */
+/** The VIP that all control planes share, if `network.vip` can express it. */
 function sharedVip(machines: readonly ImportedNode[]): string | undefined {
   const vips = machines
     .filter(({ config }) => config.role === 'controlplane')
@@ -120,18 +120,18 @@ function sharedVip(machines: readonly ImportedNode[]): string | undefined {
   return vips.every((vip) => vip === vips[0]) ? vips[0] : undefined;
 }
 
-/** The network that all known addresses lie in, when those with a prefix agree on one. Machines are looked for there. */
+/** The subnet that contains all known addresses, if their prefixes agree. Ichor searches it for machines. */
 function sharedSubnet(configs: readonly MachineConfig[]): string | undefined {
   const places = configs.map(placeOf);
   const cidrs = places.flatMap(({ ip, prefix }) => parseCidr(`${ip}/${prefix}`) ?? []);
   const [subnet, ...others] = new Set(cidrs.map(networkOf));
-  // The mask of one host does not tell its network.
+  // A host prefix (/32 or /128) says nothing about the subnet.
   if (subnet === undefined || others.length > 0 || /\/(?:32|128)$/.test(subnet)) return undefined;
   const known = places.flatMap(({ ip, gateway }) => [ip, gateway]).filter((ip) => ip !== undefined);
   return known.every((ip) => isInside(ip, subnet)) ? subnet : undefined;
 }
 
-/** Said once under `network`, so that a new node has it too. Only a static address uses the gateway. */
+/** Settings that all nodes share go under `network`, so new nodes inherit them. Only static addresses use the gateway. */
 function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineConfig[]): PlainMap {
   const agreed = (values: readonly unknown[]): unknown =>
     values.every((value) => sameJson(value, values[0])) ? values[0] : undefined;
@@ -150,7 +150,7 @@ function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineCon
 }
 
 interface Drafting {
-  /** The first one: the cluster has its versions. */
+  /** The first control plane, whose versions become the cluster's. */
   readonly plane: MachineConfig;
   readonly vip: string | undefined;
   readonly options: DraftOptions;
@@ -161,7 +161,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): Dr
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
   const links = linksOf(machine, vip)?.values ?? unmanagedWords(config, role === 'controlplane' ? vip : undefined);
-  // Ichor adds these for a control plane by itself.
+  // Ichor adds these SANs to control planes automatically.
   const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
     nameservers: nameservers(config),
@@ -180,7 +180,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): Dr
       kubernetes: own.kubernetes === common.kubernetes ? undefined : own.kubernetes,
       ...links,
       dnsName: placeOf(config).ip === undefined ? dnsNameOf(config) : undefined,
-      // Another name would be another Node in Kubernetes.
+      // Changing the hostname would register a new Kubernetes Node.
       hostname: config.hostname === name ? undefined : 'unmanaged',
       uuid: facts.uuid,
       serial: facts.serial,
@@ -207,7 +207,7 @@ function addressNotes({ name, config }: ImportedNode): readonly ImportNote[] {
   return [{ kind: 'check', place: config.file, what: `${name} has no address`, reason }];
 }
 
-/** Written where a config does not say which version runs. */
+/** Fallback versions for configs that name none. */
 export const USUAL = { talos: 'v1.13.9', kubernetes: 'v1.36.0' } as const;
 
 function guessedVersions(plane: MachineConfig): readonly ImportNote[] {

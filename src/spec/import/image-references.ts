@@ -3,7 +3,10 @@ import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 
 export const STOCK_IMAGE = /^(?:registry\.k8s\.io\/kube-[a-z-]+|ghcr\.io\/siderolabs\/kubelet):v[\d.]+$/;
 
-/** Each platform has its own installer, which writes its name into the boot entry: only the name without a platform means another one. */
+/**
+ * Compares installer references. An installer without a platform is an alias for metal. Other platforms differ, because each writes its name
+ * into the boot entry.
+ */
 export function sameImage(was: unknown, is: unknown): boolean {
   const named = (reference: unknown): string =>
     String(reference)

@@ -42,7 +42,7 @@ function withPlainAddressing({ cidr, ...holder }: PlainMap): PlainMap {
 const GROUPS: Readonly<Record<string, string>> = { BondConfig: 'bond', BridgeConfig: 'bridge' };
 const MAIN_KINDS = ['LinkConfig', 'DummyLinkConfig', ...Object.keys(GROUPS)];
 
-/** Tunnels, DHCP options and other documents that only add to these stay patches. */
+/** Converts link documents to entries. Tunnels, DHCP options and other supplementary documents remain patches. */
 function documentedLinks(config: MachineConfig): readonly PlainMap[] {
   const nameOf = (document: PlainMap): string => asText(document['name']) ?? '';
   const mains = MAIN_KINDS.flatMap((kind) => documentsOf(config, kind));
@@ -102,7 +102,7 @@ const MAC = '([0-9a-f]{2}(?::[0-9a-f]{2}){5})';
 const EXACT = new RegExp(`^mac\\(link\\.permanent_addr\\) == "${MAC}"$`);
 const GLOBBED = new RegExp(`^glob\\("${MAC}", mac\\(link\\.(hardware|permanent)_addr\\)\\)$`);
 
-/** In the words that render to the very same expression. */
+/** Converts an alias to the `mac` or `selector` that renders to the same expression. */
 function choiceOf(alias: PlainMap | undefined): PlainMap {
   const match = asText(valueAt(alias, 'selector', 'match'));
   if (match === undefined) return {};

@@ -1,6 +1,6 @@
 /**
- * The network of a machine config in the keys of the cluster file: `address`, `mac`, `link`, `gateway` and `links`. Where these keys would
- * configure something else than the config does, the address is `unmanaged` and the links stay patches.
+ * Converts a machine config's network to cluster file keys: `address`, `mac`, `link`, `gateway` and `links`. If these keys cannot reproduce
+ * the config, the address is `unmanaged` and the links remain patches.
  */
 import { ipOf } from '../../talos/effective/links.ts';
 import { canonicalIp, parseCidr, parseIp } from '../ip.ts';
@@ -14,7 +14,7 @@ import type { MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
 import { without } from './talhelper/devices.ts';
 
-/** Where a machine answers, as far as its config and facts tell. */
+/** A machine's address, prefix and gateway, as far as its config and facts reveal them. */
 export interface MachinePlace {
   readonly ip: string | undefined;
   readonly prefix: number | undefined;
@@ -27,7 +27,7 @@ export function placeOf(config: MachineConfig): MachinePlace {
     routes.find(({ network, gateway }) => network === undefined && gateway !== undefined)?.gateway;
   const known = config.address !== undefined && parseIp(config.address) !== undefined ? config.address : undefined;
   const isKnown = (cidr: string): boolean => known !== undefined && canonicalIp(ipOf(cidr)) === canonicalIp(known);
-  // Another card may have an address in a storage network, where nobody reaches the node.
+  // Prefer the link with a gateway, because another card may be on an unreachable storage network.
   const link =
     known !== undefined
       ? links.find(({ addresses }) => addresses.some(isKnown))
@@ -41,7 +41,7 @@ export function placeOf(config: MachineConfig): MachinePlace {
   };
 }
 
-/** Ichor writes no link. `vip` is the cluster's: it needs the name of its link. */
+/** The keys for a node whose links Ichor does not manage. The cluster's `vip` still needs a link name. */
 export function unmanagedWords(config: MachineConfig, vip: string | undefined): PlainMap {
   const { ip } = placeOf(config);
   return without({
@@ -59,13 +59,13 @@ export function linkOfVip(config: MachineConfig, vip: string): string | undefine
 
 export interface LinkWords {
   readonly values: PlainMap;
-  /** On the link of the address, where `network.vip` goes. */
+  /** The VIP on the link that has the node's address, which is the link that `network.vip` uses. */
   readonly vip: string | undefined;
-  /** The config says "any physical link", and the file names the card. */
+  /** The card that the file names if the config selects "any physical link". */
   readonly card?: string;
 }
 
-/** Undefined when no link of the config gives the machine its address. `vip` is the cluster's, which no entry then repeats. */
+/** Returns undefined if no link gives the machine its address. The cluster's `vip` is omitted from the entries. */
 export function linkWords(config: MachineConfig, vip: string | undefined): LinkWords | undefined {
   const entries = linkEntries(config);
   const { ip } = placeOf(config);
@@ -87,7 +87,7 @@ export function linkWords(config: MachineConfig, vip: string | undefined): LinkW
   const links = entries
     .map((one) => (one === entry ? listed : one === port?.entry ? withOwnMac(one) : one))
     .filter((one) => one !== undefined);
-  // Nothing else tells which entry has the address.
+  // Keep the address in the entry if nothing else identifies the primary link.
   const isFoundByAddress =
     link === undefined &&
     listed !== undefined &&
@@ -106,7 +106,7 @@ export function linkWords(config: MachineConfig, vip: string | undefined): LinkW
   };
 }
 
-/** Without any link in the config Talos runs DHCP on all cards; so does a node of the file that names no card. */
+/** A config without links runs DHCP on all cards, and so does a cluster file node that names no card. */
 function defaultWords(config: MachineConfig, ip: string | undefined): LinkWords | undefined {
   const { links, defaultDhcp } = effectiveOf(config);
   const isPlain = links.length === 0 && defaultDhcp && (config.facts?.platform ?? 'metal') === 'metal';
@@ -138,7 +138,7 @@ function primaryOf(entries: readonly PlainMap[], ip: string | undefined): Primar
   );
 }
 
-/** Takes out what `address`, `gateway` and `network.vip` put in again, each at the front of its list. */
+/** Removes the values that `address`, `gateway` and `network.vip` will add back at the front of their lists. */
 function withoutAddress(
   holder: PlainMap,
   cidr: string | undefined,
@@ -172,11 +172,11 @@ interface Choice {
   readonly mac: unknown;
   readonly link?: string;
   readonly card?: string;
-  /** Its entry under `links`; absent where the other keys say it all. */
+  /** The link's entry under `links`. Absent if the other keys describe the link fully. */
   readonly listed?: PlainMap;
 }
 
-/** How the file finds the link of the address: by `mac`, by `link`, or as the physical link. */
+/** Chooses how the file identifies the primary link: by `mac`, by `link`, or as any physical link. */
 function choiceOf(
   config: MachineConfig,
   entry: PlainMap,
@@ -188,7 +188,7 @@ function choiceOf(
   const selected = isRecord(selector) ? exactMac(selector) : undefined;
   const mac = macWord(config, asText(own) ?? selected);
   if (name === undefined && sameJson(selector, { physical: true })) {
-    // With a MAC the file means that card alone.
+    // Setting `mac` restricts the config to that one card.
     const card = config.facts?.hasSeveralCards === true ? undefined : config.facts?.macs?.[0];
     return {
       mac: card === undefined ? undefined : mac,
@@ -209,7 +209,7 @@ function withOwnMac(entry: PlainMap): PlainMap {
   return { ...entry, selector: Object.fromEntries(keys.map((key) => [key, 'mac'])) };
 }
 
-/** Of a bond or bridge, where a selector names the card by its MAC. */
+/** The first port of a bond or bridge, if a selector identifies it by MAC. */
 function firstPortOf(
   group: PlainMap,
   entries: readonly PlainMap[],
@@ -228,7 +228,7 @@ function withAddress(links: readonly PlainMap[], listed: PlainMap, { entry, hold
   return links.map((one) => (one !== listed ? one : holder === entry ? { ...one, ...addresses } : { ...one, vlans }));
 }
 
-/** The card that the config names comes first: the file puts the address on it. */
+/** Lists the config's own MAC first, because the address is assigned to the first MAC. */
 function macWord({ facts }: MachineConfig, own: string | undefined): unknown {
   const macs = [...new Set([...(own === undefined ? [] : [own]), ...(facts?.macs ?? [])])];
   return macs.length > 1 ? macs : macs[0];

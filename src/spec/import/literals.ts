@@ -2,7 +2,7 @@
 import { unfilledIn } from '../unfilled.ts';
 import type { SpecDraft } from './draft.ts';
 
-/** The old tool sent `documents` to the nodes, so a `${NAME}` that is left in them is meant as it stands, unless it is a variable. */
+/** The old tool sent `documents` to the nodes, so any remaining `${NAME}` that is not a variable is an intended literal. */
 export function withLiterals(
   draft: SpecDraft,
   documents: readonly { readonly value: unknown }[],

@@ -6,7 +6,7 @@ export function isLong(text: string): boolean {
   return text.length > 8_000;
 }
 
-/** `files` has each text by its path. No path is that of an existing file with another text. */
+/** `files` maps each new path to its text. Paths never collide with an existing file that has different content. */
 export function withPatchesInFiles(
   spec: FactoredSpec,
   readFile: (path: string) => string | undefined,

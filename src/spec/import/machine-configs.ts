@@ -1,6 +1,6 @@
 /**
- * Machine configs as files hold them: `talosctl gen config` folders, one config a node, and what `talosctl get machineconfig -o yaml` prints
- * (the config as text in a resource). Every document is kept. Patch files beside them are told apart by what they hold.
+ * Reads machine configs from `talosctl gen config` folders, per-node files and `talosctl get machineconfig -o yaml` output. Every document is
+ * kept. Patch files are recognised by their content.
  */
 import { IchorError } from '../../base/errors.ts';
 import { documentOf } from '../../talos/documents-text.ts';
@@ -19,7 +19,7 @@ export interface ConfigFile {
 export interface MachineConfig {
   readonly file: string;
   readonly role: 'controlplane' | 'worker';
-  /** Of the config itself, else of the resource's node. */
+  /** The hostname that the config sets, if any. */
   readonly hostname?: string;
   /** The node that a resource was read from, or the address that the file is named after. */
   readonly address?: string;
@@ -29,46 +29,46 @@ export interface MachineConfig {
   readonly kept?: KeptPatches;
 }
 
-/** What is known of a machine besides its config: from the node itself, a boot server or a state file. It wins over the config. */
+/** Facts about a machine from the node itself, a boot server or a state file. They take precedence over its config. */
 export interface MachineFacts {
-  /** What the machine is called when its config does not say. */
+  /** The machine's name, used if its config has no hostname. */
   readonly name?: string;
   readonly talos?: string;
   readonly kubernetes?: string;
-  /** The installer of the image that it runs, where that is not the config's. */
+  /** The installer of the running image, if it differs from the config's. */
   readonly installer?: string;
   readonly platform?: string;
   readonly arch?: string;
   readonly secureboot?: boolean;
-  /** The card of its address first. */
+  /** The MAC of the card with the machine's address comes first. */
   readonly macs?: readonly string[];
   /** More than one card has a cable. */
   readonly hasSeveralCards?: boolean;
   readonly uuid?: string;
   readonly serial?: string;
-  /** Of its address. */
+  /** The prefix length of the machine's address. */
   readonly prefix?: number;
   readonly gateway?: string;
-  /** As `install.disk` of the cluster file. */
+  /** In the format of the cluster file's `install.disk`. */
   readonly installDisk?: string | PlainMap;
-  /** The image that it has booted. */
+  /** The image that the machine booted. */
   readonly booted?: BootedFacts;
   /** Arguments that the installed system has, though neither config nor schematic name them. */
   readonly kernelArgs?: readonly string[];
-  /** More keys of its node: `boot`, `proxmox`. */
+  /** Extra cluster file keys for the node, such as `boot` and `proxmox`. */
   readonly values?: PlainMap;
 }
 
 export interface BootedFacts {
-  /** Absent when no Image Factory has built it. */
+  /** Absent if the image was not built by an Image Factory. */
   readonly schematic?: string;
   readonly extensions: readonly string[];
   readonly commandLine: readonly string[];
 }
 
-/** In the order of application. */
+/** Patches kept from the old project, in the order they are applied. */
 export interface KeptPatches {
-  /** For all nodes, then for the role. */
+  /** The patches for all nodes, followed by those for the role. */
   readonly shared: readonly DraftPatch[];
   readonly own: readonly DraftPatch[];
 }
@@ -78,7 +78,7 @@ export interface SortedFiles {
   /** Files that hold parts of configs. */
   readonly patches: readonly ConfigFile[];
   readonly others: readonly string[];
-  /** Files that are no YAML, such as templates. */
+  /** Files that are not valid YAML, such as templates. */
   readonly unreadable: readonly { readonly file: string; readonly why: string }[];
 }
 
@@ -111,7 +111,7 @@ export function configsIn({ file, text }: ConfigFile): readonly MachineConfig[] 
   const seen = new Set<string>();
   return resources.flatMap((resource) => {
     const address = asText(resource['node']);
-    // `v1alpha1` is what runs; `persistent` is the same once more.
+    // Keep one resource per node: `persistent` duplicates the running `v1alpha1` config.
     if (seen.has(address ?? '')) return [];
     seen.add(address ?? '');
     const { spec } = resource;

@@ -15,10 +15,10 @@ export interface MachineGroup {
   readonly members: readonly string[];
 }
 
-/** A class for less than this many characters makes the file longer, not shorter. */
+/** The minimum number of characters that a class must save to make the file shorter. */
 const WORTH_A_CLASS = 60;
 
-/** No machine is in two of them. `taken` are names that a class must not have. */
+/** Returns disjoint groups. `taken` lists the names that a class must not use. */
 export function groupsIn(
   machines: readonly GroupedMachine[],
   keys: readonly string[],
@@ -38,7 +38,7 @@ interface Candidate {
   readonly saved: number;
 }
 
-/** Sets of machines that say the same things, the ones that save most first. */
+/** Sets of machines that share values or patches, sorted by the most text saved. */
 function candidates(machines: readonly GroupedMachine[], keys: readonly string[]): readonly Candidate[] {
   const holders = new Map<string, string[]>();
   for (const { name, values, patches } of machines) {
@@ -58,7 +58,7 @@ function candidates(machines: readonly GroupedMachine[], keys: readonly string[]
     .toSorted((left, right) => right.saved - left.saved);
 }
 
-/** By the beginning that their names, and no others, have in common; else by their GPU; else by number. */
+/** Names a group after its members' unique common prefix, or else their GPU, or else a number. */
 function groupName(machines: readonly GroupedMachine[], members: readonly string[], taken: readonly string[]): string {
   const [first] = machines.filter(({ name }) => members.includes(name));
   const role = first?.role ?? 'machine';

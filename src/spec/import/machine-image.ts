@@ -1,4 +1,4 @@
-/** What an import knows of the image of a machine, and the keys of the cluster file that it comes to. */
+/** The facts that an import has about a machine's image, and the resulting cluster file keys. */
 import { holdsSecret } from './secret-texts.ts';
 import { valueAt } from '../patch-facts.ts';
 import { effectiveOf, legacyOf } from './config-words.ts';
@@ -8,14 +8,14 @@ import type { ImportNote } from './note.ts';
 
 export interface MachineImage {
   readonly talos: string;
-  /** As its config names it. */
+  /** The installer image reference. */
   readonly installer: string | undefined;
-  /** What it runs, if the machine itself was asked. */
+  /** The running image, if the machine was queried. */
   readonly booted?: BootedFacts | undefined;
   readonly platform?: string | undefined;
   readonly arch?: string | undefined;
   readonly secureboot?: boolean | undefined;
-  /** Those that it has besides the schematic's. */
+  /** Kernel arguments beyond those of the schematic. */
   readonly kernelArgs: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export function machineImage(config: MachineConfig, talos: string): MachineImage
   return { talos, installer, booted, platform, arch, secureboot, kernelArgs };
 }
 
-/** Names the configured arguments that the file does not get. `carried`: those of `image.kernelArgs`. */
+/** Reports configured kernel arguments that are not imported. `carried` is the imported `image.kernelArgs`. */
 export function kernelArgumentNotes(node: string, config: MachineConfig, carried: unknown): readonly ImportNote[] {
   const left = configuredArguments(config).filter(
     (one) => !textList(carried).includes(one) && !one.startsWith('talos.platform='),
@@ -49,7 +49,7 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
   return left.length === 0 ? [] : [{ kind: 'lost', place: node, what: `extraKernelArgs ${left.join(' ')}`, reason }];
 }
 
-/** GRUB takes them from the config, and systemd-boot ignores them. In the image, one that the kernel lacks would plan a reboot. */
+/** The config's `extraKernelArgs`, which GRUB uses and systemd-boot ignores. Importing one that the running kernel lacks would cause a reboot. */
 function configuredArguments(config: MachineConfig): readonly string[] {
   return textList(valueAt(legacyOf(config), 'machine', 'install', 'extraKernelArgs')).filter(
     (one) => !holdsSecret(one),

@@ -1,6 +1,6 @@
 /**
- * A matchbox data folder: which machine (a group's selector) boots what (its profile), for a cluster file. Read as matchbox reads it, by file
- * name, but for files with `#` comments, which it silently skips.
+ * Imports a matchbox data folder, in which groups select machines and profiles define what they boot. Files are looked up by name, as in
+ * matchbox. Unlike matchbox, this also reads files with `#` comments.
  */
 import { commandLine, keyOf } from '../../catalog/kernel-args/kernel-args.ts';
 import { tagOf, tryParseVersion } from '../../catalog/version.ts';
@@ -25,12 +25,12 @@ export interface MatchboxMachine {
   readonly uuid?: string;
   readonly serial?: string;
   readonly talos?: string;
-  /** Arguments of the profile beside those that this Talos has by itself. */
+  /** The profile's kernel arguments, minus this Talos version's defaults. */
   readonly kernelArgs: readonly string[];
   readonly arch: 'amd64' | 'arm64';
-  /** Origin of the URL of its config. */
+  /** The origin of the machine's config URL. */
   readonly server?: string;
-  /** Path under `assets/`, or under `generic/`, of the config that it fetches. */
+  /** The path, under `assets/` or `generic/`, of the config that the machine fetches. */
   readonly configPath?: string;
 }
 
@@ -73,7 +73,10 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
   return { machines: joined(machines), notes, secrets: secretsOfDocuments(read.map(({ value }) => value)) };
 }
 
-/** How a machine whose config is there is known and booted. Its system is installed: of the profile's arguments it has only a few. */
+/**
+ * Identity and boot facts for a machine that has a config. The machine is already installed, so only a few of the profile's kernel arguments
+ * apply.
+ */
 export function factsOf({ macs, uuid, serial, kernelArgs, server, arch }: MatchboxMachine): MachineFacts {
   return {
     macs,
@@ -85,14 +88,14 @@ export function factsOf({ macs, uuid, serial, kernelArgs, server, arch }: Matchb
   };
 }
 
-/** The installer carries these over from the system that runs it (Talos `internal/pkg/install/install.go`). */
+/** True for arguments that the installer copies from the running system (Talos `internal/pkg/install/install.go`). */
 function isInstalled(argument: string): boolean {
   return /^(siderolink\.api|talos\.(events\.sink|logging\.kernel|auditd\.disabled|dashboard\.disabled)|net\.ifnames)=/.test(
     argument,
   );
 }
 
-/** One for each set of arguments that only the first boot has had. */
+/** One note for each distinct set of arguments that applied only to the network boot. */
 export function bootArgumentNotes(machines: readonly MatchboxMachine[]): readonly ImportNote[] {
   const lists = machines.map(({ kernelArgs }) => kernelArgs.filter((argument) => !isInstalled(argument)).join(' '));
   return [...new Set(lists)]
@@ -106,12 +109,12 @@ export function bootArgumentNotes(machines: readonly MatchboxMachine[]): readonl
     }));
 }
 
-/** Under which name a machine's config goes through the import: a config without a host name is called so. */
+/** The file name under which a machine's config is imported. It also names the node if the config has no hostname. */
 export function configFileOf({ id }: MatchboxMachine): string {
   return `${id.replaceAll('.', '-')}.yaml`;
 }
 
-/** Without any config: the machines alone, with what is usual filled in. */
+/** Drafts a cluster file from the machines alone, with typical defaults, when there are no configs. */
 export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines' | 'notes'>): {
   readonly text: string;
   readonly notes: readonly ImportNote[];
@@ -145,8 +148,8 @@ export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines'
   const guessed: ImportNote = {
     kind: 'check',
     place: 'endpoint, versions, roles, install disks',
-    what: 'what groups and profiles do not say',
-    reason: 'roles are guessed by name, the rest is what is usual; look at each before `ichor apply`',
+    what: 'settings that groups and profiles lack',
+    reason: 'roles are guessed by name, and the rest are typical defaults; review each before `ichor apply`',
   };
   const header = ['Imported from the groups and profiles of a matchbox server.'];
   return { text: specText(factored({ header, values, nodes, patches: [], comments: {} })), notes: [...notes, guessed] };
@@ -199,7 +202,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       'lost',
       `${file}: selector.mac`,
       JSON.stringify(selector['mac']),
-      'it is no MAC: matchbox takes the default group for this machine',
+      'it is not a MAC: matchbox takes the default group for this machine',
     );
   const [uuid, serial] = [asText(selector['uuid'])?.toLowerCase(), asText(selector['serial'])];
   if (mac === undefined && uuid === undefined && serial === undefined) {
@@ -281,7 +284,10 @@ function bootOf(
   };
 }
 
-/** Arguments that this Talos would not have by itself; consoles as a whole, for one that is written replaces the others. */
+/**
+ * The arguments that are not defaults of this Talos version. `console` arguments are kept or dropped together, because setting one replaces
+ * the defaults.
+ */
 function ownArgs(args: readonly string[], talos: string | undefined, arch: 'amd64' | 'arm64'): readonly string[] {
   const usual = new Set(
     commandLine({ talos: talos ?? tagOf(NEWEST.patch), platform: 'metal', arch, medium: 'pxe' }).map(plain),
@@ -294,7 +300,7 @@ function ownArgs(args: readonly string[], talos: string | undefined, arch: 'amd6
   return own.filter((argument) => (keyOf(argument) === 'console' ? !isUsualConsole : !usual.has(plain(argument))));
 }
 
-/** `slab_nomerge` and `slab_nomerge=` are one. */
+/** Treats `slab_nomerge=` as `slab_nomerge`. */
 function plain(argument: string): string {
   return argument.replace(/=$/, '');
 }
@@ -306,7 +312,7 @@ function configUrl(text: string): Pick<MatchboxMachine, 'server' | 'configPath'>
   return { server: url.origin, ...(path !== undefined && { configPath: `assets/${decodeURIComponent(path)}` }) };
 }
 
-/** A machine with several network cards is in several groups, as `ichor export netboot` writes them; those groups name their node. */
+/** Merges the groups of one machine. `ichor export netboot` writes one group per network card, each naming its node. */
 function joined(machines: readonly MatchboxMachine[]): readonly MatchboxMachine[] {
   const found = new Map<string, MatchboxMachine>();
   for (const machine of machines) {
@@ -339,7 +345,7 @@ function jsonOf(file: string, text: string, notes: ImportNote[]): PlainMap | und
         kind: 'changed',
         place: file,
         what: 'comments',
-        reason: 'JSON has none: matchbox skips this file, and its machine gets the default group',
+        reason: 'JSON does not allow comments: matchbox skips this file, and its machine gets the default group',
       });
       return value;
     } catch (reason) {

@@ -1,4 +1,4 @@
-/** `node-labels: "!KEY"` is meant to remove a label. No kubelet starts with it, so no node of a working cluster has it. */
+/** Drops `node-labels: "!KEY"`, a mistaken attempt to remove a label. The kubelet cannot start with it, so no working node has it. */
 import { applyPatches } from '../../talos/patch/patch.ts';
 import { valueAt } from '../patch-facts.ts';
 import { legacyOf, versionsOf } from './config-words.ts';

@@ -1,6 +1,6 @@
-/** Host names for machines that other tools call otherwise: each as the cluster file takes it, and no two alike. */
+/** Converts machine names from other tools to unique hostnames that are valid in a cluster file. */
 
-/** Of what remains of a text: `CP_1.lan` becomes `cp-1.lan`. */
+/** Sanitises a name: `CP_1.lan` becomes `cp-1.lan`. Returns `otherwise` if nothing remains. */
 export function nodeNameOf(written: string, otherwise: string): string {
   const name = written
     .toLowerCase()

@@ -1,6 +1,6 @@
 /**
- * `nodes.json`: the list of machines that home-made render scripts are fed with. `controlplanes` and `workers` (or one list with roles) of
- * `{name, dhcp | address | ip, mac, vmid}`; everything that the cluster file has no word for is noted.
+ * Imports `nodes.json`, the machine list that custom render scripts use: `controlplanes` and `workers` (or one list with roles) of `{name,
+ * dhcp | address | ip, mac, vmid}`. Keys with no equivalent in the cluster file are reported.
  */
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
@@ -19,7 +19,7 @@ import { specText } from './write-spec.ts';
 import { clusterNameOf } from './cluster-name.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
 
-/** Also as text, which is how spreadsheets and templates write numbers. */
+/** Also accepts numeric strings, which spreadsheets and templates produce. */
 const number = z.union([z.int(), z.string().regex(/^\d+$/).transform(Number)], 'expected a whole number');
 
 const machine = z.looseObject({
@@ -82,7 +82,7 @@ export function importNodes(text: string, name: string): NodesImport {
   const note: Note = (place, kind, what, reason) => void notes.push({ kind, place: `${name}: ${place}`, what, reason });
   for (const key of Object.keys(read))
     if (!FILE_KEYS.includes(key))
-      note(key, 'lost', `\`${key}\``, 'the cluster file has no such word; a feature or a patch may be what it is for');
+      note(key, 'lost', `\`${key}\``, 'the cluster file has no such key; a feature or a patch may replace it');
   const machines = [
     ...rows(read['controlplanes'], 'controlplane'),
     ...rows(read['control_planes'], 'controlplane'),
@@ -94,20 +94,20 @@ export function importNodes(text: string, name: string): NodesImport {
     throw new IchorError('invalid-input', `${name} lists no machine`, {
       hint: 'Expected `controlplanes`, `workers` or `nodes`.',
     });
-  // Machines are looked for in it.
+  // Ichor searches this subnet for machines.
   const subnet = sharedSubnet(nodes);
   const first = nodes.find(({ role }) => role === 'controlplane');
   const vipKey = read['control_plane_vip'] === undefined ? 'vip' : 'control_plane_vip';
   const vip = read[vipKey];
   const isVip = typeof vip === 'string' && parseIp(vip) !== undefined;
-  if (typeof vip === 'string' && !isVip) note(vipKey, 'lost', JSON.stringify(vip), 'it is no address');
+  if (typeof vip === 'string' && !isVip) note(vipKey, 'lost', JSON.stringify(vip), 'it is not an IP address');
   const talos = typeof read['talos'] === 'string' ? read['talos'] : NEWEST.patch;
   const host = isVip ? vip : first === undefined ? 'CHANGE-ME' : ipOf(first.values);
   note(
     'endpoint, versions, install disks',
     'check',
-    'what a list of machines does not say',
-    'it is filled in by what is usual; look at each before `ichor apply`',
+    'settings that a list of machines lacks',
+    'typical defaults were filled in; review each before `ichor apply`',
   );
   const values = {
     ichor: 1,
@@ -190,7 +190,7 @@ function rows(entries: unknown, role: DraftNode['role'] | undefined): readonly R
 
 type Note = (place: string, kind: ImportNote['kind'], what: string, reason: string) => void;
 
-/** In a file no two machines have one name: the second would take the place of the first. */
+/** Makes names unique, because a duplicate would overwrite the earlier node. */
 function withName(note: Note): (row: Row, index: number) => { readonly row: Row; readonly name: string } {
   const taken = new Set<string>();
   return (row, index) => {
@@ -198,7 +198,12 @@ function withName(note: Note): (row: Row, index: number) => { readonly row: Row;
     const name = freeNodeName(nodeNameOf(called, `node-${index + 1}`), (one) => taken.has(one));
     taken.add(name);
     if (name !== called)
-      note(`${row.place}.name`, 'changed', called, `the node is \`${name}\`: a host name, and one that no other has`);
+      note(
+        `${row.place}.name`,
+        'changed',
+        called,
+        `the node is \`${name}\`, because a node name must be a unique host name`,
+      );
     return { row, name };
   };
 }
@@ -206,7 +211,7 @@ function withName(note: Note): (row: Row, index: number) => { readonly row: Row;
 function draftOf({ entry, role, place }: Row, name: string, note: Note): DraftNode {
   for (const key of Object.keys(entry))
     if (!MACHINE_KEYS.includes(key))
-      note(`${place}.${key}`, 'lost', JSON.stringify(entry[key]), 'the cluster file has no such word for a node');
+      note(`${place}.${key}`, 'lost', JSON.stringify(entry[key]), 'the cluster file has no such key for a node');
   const fixed = entry.address ?? entry.ip;
   const address =
     fixed ?? (entry.dhcp === undefined || parseIp(entry.dhcp) === undefined ? 'dhcp' : { reserved: entry.dhcp });

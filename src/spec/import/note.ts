@@ -1,9 +1,9 @@
-/** What an import reports to the user: nothing of the old files is left out or changed in silence. */
+/** Notes that an import reports to the user, so that nothing is dropped or changed silently. */
 
 export interface ImportNote {
   /**
-   * `lost`: it is not in the cluster file; `changed`: it is written in another way that means something else; `secret`: a value from an
-   * encrypted file is now in clear text; `check`: it was carried over, but needs a look.
+   * `lost`: not imported. `changed`: imported with a different meaning. `secret`: an encrypted value is now in plaintext. `check`: imported,
+   * but needs review.
    */
   readonly kind: 'lost' | 'changed' | 'secret' | 'check';
   /** `talconfig.yaml: nodes[0].ignoreHostname` */

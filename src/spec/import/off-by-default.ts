@@ -1,7 +1,7 @@
 /**
- * Switches that Talos' generator turns on, and that are off in a config without them (`pointer.SafeDeref` in `v1alpha1_features.go` and
- * `v1alpha1_provider.go`). Old configs lack the newer ones. An import writes `false` for them: a deletion would find nothing to delete
- * in the Talos that has a document in their place.
+ * Switches that Talos' generator turns on but that are off when absent (`pointer.SafeDeref` in `v1alpha1_features.go` and
+ * `v1alpha1_provider.go`). Old configs lack the newer ones. The import sets them to `false`, because a deletion would find nothing to delete
+ * once Talos moves the field to a document.
  */
 import { documentOf, type Document } from '../../talos/documents-text.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
@@ -21,7 +21,7 @@ const SWITCHES: readonly string[] = [
   'cluster.discovery.registries.kubernetes.disabled',
 ];
 
-/** Whether a value at that path of the first document says no more than its absence. */
+/** True if the value at this v1alpha1 path is equivalent to leaving it unset. */
 export function isOnlyOff(path: string, value: unknown): boolean {
   if (!isRecord(value)) return value === false && SWITCHES.includes(path);
   // Elsewhere an empty map may be a setting: `evictionHard: {}`.

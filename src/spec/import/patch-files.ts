@@ -1,9 +1,9 @@
-/** Patch files that lie beside machine configs: given to the machines that their names mean, unless the configs hold them already. */
+/** Assigns patch files found next to machine configs to machines by file name, unless the configs already include them. */
 import type { DraftNode, DraftPatch, SpecDraft } from './draft.ts';
 import type { ImportNote } from './note.ts';
 
 export interface PatchFile {
-  /** As the cluster file will name it. */
+  /** The path to write in the cluster file. */
   readonly path: string;
   readonly name: string;
   readonly text: string;
@@ -23,7 +23,7 @@ export function withPatchFiles(
     const isThere = (meant.length > 0 ? meant : draft.nodes).every(({ name }) => !changes(name, file.text));
     if (meant.length === 0 || isThere) {
       const reason = isThere
-        ? 'what it says is in the configs already'
+        ? 'its settings are in the configs already'
         : 'its name does not say which machines it is for: name it under `patches:` as "@PATH" where it belongs';
       notes.push({ kind: isThere ? 'check' : 'lost', place: file.name, what: 'a patch', reason });
       continue;

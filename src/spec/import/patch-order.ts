@@ -3,12 +3,15 @@ import { isRecord } from '../patch-facts.ts';
 import type { DraftPatch } from './draft.ts';
 import { plainDocuments } from './plain-yaml.ts';
 
-/** Two patches are the same when a person would write them once: comments do not count. */
+/** The identity of a patch, for deduplication. Attached comments are ignored. */
 export function patchKey({ text, reference }: DraftPatch): string {
   return reference ?? text.trim();
 }
 
-/** In the order of the first list. Every one of them is in all lists, and no patch before it that is left out touches the same values. */
+/**
+ * Returns the keys of patches that are in every list and can move to the front without passing a patch that touches the same values. The order
+ * follows the first list.
+ */
 export function sharedPatches(
   lists: readonly (readonly DraftPatch[])[],
   mayLead: (patch: DraftPatch) => boolean = () => true,
@@ -23,7 +26,7 @@ export function sharedPatches(
   return shared;
 }
 
-/** The same for the patches of a single machine. */
+/** Like `sharedPatches`, for a single machine. */
 export function leadingPatches(
   list: readonly DraftPatch[],
   mayLead: (patch: DraftPatch) => boolean,
@@ -31,7 +34,7 @@ export function leadingPatches(
   return sharedPatches([list, list], mayLead);
 }
 
-/** `leading` are already taken out, in this order. */
+/** `leading` lists the patches already moved to the front, in order. */
 function canLead(list: readonly DraftPatch[], patch: DraftPatch, leading: readonly string[]): boolean {
   const keys = list.map(patchKey);
   const at = keys.indexOf(patchKey(patch));
@@ -42,7 +45,7 @@ function canLead(list: readonly DraftPatch[], patch: DraftPatch, leading: readon
   return keys.every((key, index) => !isMoved({ index, key }) || areIndependent(list[index], patch));
 }
 
-/** No value that both set, and no list that both add to. */
+/** True if the patches neither set the same value nor append to the same list. */
 function areIndependent(left: DraftPatch | undefined, right: DraftPatch): boolean {
   if (left === undefined) return true;
   const [some, others] = [touched(left.text), touched(right.text)];
@@ -54,7 +57,7 @@ function isWithin(path: string, whole: string): boolean {
   return path.startsWith(whole);
 }
 
-/** Each value that a strategic merge sets; undefined for anything else, whose effect depends on what is there. */
+/** The paths that a strategic merge patch sets. Undefined for other patches, whose effect depends on the config. */
 function touched(text: string): readonly string[] | undefined {
   if (text.includes('{{')) return undefined;
   let documents: readonly unknown[];

@@ -49,7 +49,7 @@ function plainOf(node: YamlNode): unknown {
   }
 }
 
-/** `<<` brings in what the map does not say itself. */
+/** Expands the merge key `<<`. The map's own keys win. */
 function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlNode }[]): PlainMap {
   const own: Record<string, unknown> = {};
   const merged: Record<string, unknown> = {};

@@ -1,4 +1,4 @@
-/** What the keys of an imported cluster file do not say becomes patches, each written once for the machines that share it. */
+/** Turns the settings that cluster file keys cannot express into patches, each written once for all machines that share it. */
 import { documentOf, type Document } from '../../talos/documents-text.ts';
 import { isOfBundle } from '../../talos/documents/secret-fields.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
@@ -14,12 +14,12 @@ import { patchYaml } from './talhelper/links.ts';
 import { STOCK_IMAGE } from './image-references.ts';
 
 export interface Compared {
-  /** What the keys render to. */
+  /** The config rendered from the imported keys alone. */
   readonly rendered: readonly Document[];
   readonly original: readonly Document[];
   /** The card that the file names where the original says "any physical link". */
   readonly card: string | undefined;
-  /** False: `rendered` was made with another bundle, whose values are no difference. */
+  /** False if `rendered` used a different secrets bundle. Differences in secrets are then ignored. */
   readonly hasBundle: boolean;
 }
 
@@ -46,7 +46,7 @@ function isWithin(path: string, whole: string): boolean {
   return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }
 
-/** A patch with one of these would override `talos`, `kubernetes`, `image`, `install` or `certSANs` for ever. */
+/** True if a patch with this change would permanently override `talos`, `kubernetes`, `image`, `install` or `certSANs`. */
 function followsKeys(change: Change): boolean {
   const isImage =
     change.path.at(-1) === 'image' && (change.kind === 'delete' || STOCK_IMAGE.test(String(change.value)));
@@ -55,7 +55,7 @@ function followsKeys(change: Change): boolean {
   return isImage || isInstall || isOfKey('certSANs', change);
 }
 
-/** The original, as if it chose the card as the rendered config does. */
+/** Replaces "any physical link" in the original with the rendered config's selector. */
 function withCard(original: readonly Document[], rendered: readonly Document[]): readonly Document[] {
   const devicesIn = (documents: readonly Document[]) =>
     recordList(valueAt(documents.find(({ kind }) => kind === undefined)?.value, 'machine', 'network', 'interfaces'));
@@ -72,7 +72,7 @@ function withCard(original: readonly Document[], rendered: readonly Document[]):
   });
 }
 
-/** `changes` by node. Changes that the same nodes have are one patch, so that a class or the cluster can take it over. */
+/** `changes` is keyed by node. Changes shared by the same set of nodes become one patch, which can then move to a class or the cluster. */
 export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, readonly Change[]>): SpecDraft {
   const holders = new Map<string, DraftNode[]>();
   for (const node of draft.nodes)
@@ -85,7 +85,7 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
       const having = holders.get(jsonText(change)) ?? [];
       const reach = reachOf(change, { role: node.role, isAlone });
       const isEverywhere = having.length === draft.nodes.length && reach !== 'these';
-      // Once a worker has it too, it is proven to fit one.
+      // A change that an existing worker has is known to be valid for workers.
       const own =
         isEverywhere && having.some(({ role }) => role === 'worker')
           ? 'any-role'
@@ -110,14 +110,14 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
 
 interface Group {
   readonly reach: DraftPatch['reach'];
-  /** It goes to the class also when the node is the only one of its role. */
+  /** True if the changes belong in the role's class even when the role has only one node. */
   readonly isOfRole: boolean;
-  /** How many nodes have it. */
+  /** The number of nodes that share these changes. */
   readonly size: number;
   readonly changes: readonly Change[];
 }
 
-/** A list that is replaced is deleted first: deletions stay before all else. */
+/** Deletions come first, because a list is replaced by deleting it and setting it again. */
 function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
   const isDeletion = ({ changes }: Group): number => Number(changes[0]?.kind === 'delete');
   const ordered = groups.toSorted(
@@ -128,7 +128,7 @@ function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
     some.flatMap(({ reach, changes }) =>
       patchesOf(changes).map((fragment) => ({ text: patchYaml(fragment), ...(reach !== undefined && { reach }) })),
     );
-  // Kept patches come first: the remainder is what they leave.
+  // Kept patches come first, because the remainder was computed on top of them.
   if (node.patches.length > 0) return { ...node, patches: [...node.patches, ...patchesIn(ordered)] };
   const isShared = (group: Group): boolean =>
     (group.isOfRole || group.size > 1) &&
@@ -140,7 +140,7 @@ function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
   };
 }
 
-/** Whether the one deletes what the other sets. */
+/** True if `deleting` deletes a path that `setting` sets. */
 function replaces(deleting: Group, setting: Group): boolean {
   const places = new Set(setting.changes.map(({ document, path }) => jsonText([document, path])));
   return deleting.changes.some(

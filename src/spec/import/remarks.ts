@@ -1,18 +1,18 @@
-/** Comments of the old files on their way into the cluster file: each stays with the value that it describes. */
+/** Carries comments from the old files into the cluster file, each attached to the value it describes. */
 import { isRecord } from '../patch-facts.ts';
 import { asText } from './plain-yaml.ts';
 
 export interface Remark {
-  /** Keys, and for items of a list their text or name. Empty: the thing itself. */
+  /** The path of the commented value. List items are identified by text or name. An empty path means the whole value. */
   readonly path: readonly string[];
-  /** Lines with their `#`. */
+  /** Comment lines, including the `#`. */
   readonly above: readonly string[];
   readonly beside?: string;
   readonly below: readonly string[];
 }
 
 export interface PlacedRemarks {
-  /** About the value as a whole, or about a part of it that it does not have. */
+  /** Comments on the whole value, or on a child that the value lacks. */
   readonly own: readonly Remark[];
   readonly inner: readonly Remark[];
 }
@@ -22,12 +22,12 @@ export function placedRemarks(remarks: readonly Remark[], value: unknown): Place
   return { own: remarks.filter((remark) => !inner.includes(remark)), inner };
 }
 
-/** Those about one part, as seen from there. */
+/** The comments on one child, with paths relative to that child. */
 export function remarksWithin(remarks: readonly Remark[], part: string): readonly Remark[] {
   return remarks.filter(({ path }) => path[0] === part).map((remark) => ({ ...remark, path: remark.path.slice(1) }));
 }
 
-/** Nodes that share a value often have the same comment to it: it is written once. */
+/** Removes duplicates, since nodes that share a value often share its comment. */
 export function distinctRemarks(remarks: readonly Remark[]): readonly Remark[] {
   const seen = new Map<string, Remark>();
   for (const remark of remarks) seen.set(JSON.stringify(remark), remark);
@@ -48,7 +48,7 @@ export function withRemarks(lines: readonly string[], written: readonly Remark[]
   ];
 }
 
-/** A comment beside a part that the cluster file does not show separately gets the name of that part. */
+/** An inline comment on a child that is not written separately is prefixed with the child's name. */
 function asWhole({ path, above, beside, below }: Remark): Remark {
   const part = path.at(-1);
   if (part === undefined || beside === undefined)
@@ -56,7 +56,7 @@ function asWhole({ path, above, beside, below }: Remark): Remark {
   return { path, above: [...above, `# ${part}: ${beside.replace(/^#\s*/, '')}`], below };
 }
 
-/** How a comment names an item of a list. */
+/** The name of a list item in a comment's path. */
 export function itemName(item: unknown): string {
   if (!isRecord(item)) return asText(item) ?? '';
   return asText(item['name'] ?? item['vlanId'] ?? item['interface'] ?? item['mac']) ?? '';

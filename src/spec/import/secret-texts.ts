@@ -17,7 +17,7 @@ export interface SecretText {
 
 export interface SecretPart {
   readonly text: string;
-  /** A name for it: `REGISTRY_TOKEN`. */
+  /** A suggested variable name, such as `REGISTRY_TOKEN`. */
   readonly name: string;
 }
 
@@ -26,7 +26,7 @@ export function secretsOfDocuments(documents: readonly unknown[]): readonly stri
   return documents.flatMap(secretTextsIn).flatMap(({ parts }) => parts.map(({ text }) => text));
 }
 
-/** In a document, a fragment of one, or a JSON patch. */
+/** Finds the secrets in a document, a fragment or a JSON patch. */
 export function secretTextsIn(document: unknown): readonly SecretText[] {
   if (Array.isArray(document)) return document.flatMap(operationSecrets);
   if (!isRecord(document)) return [];
@@ -39,7 +39,7 @@ export function secretTextsIn(document: unknown): readonly SecretText[] {
   return [...own, ...otherSecrets(document, [], document).filter(({ written }) => !known.has(written))];
 }
 
-/** A JSON patch: each value as the part of the config that it becomes. */
+/** Finds the secrets in a JSON patch operation by expanding it to a config fragment. */
 function operationSecrets(operation: unknown): readonly SecretText[] {
   if (!isRecord(operation) || typeof operation['path'] !== 'string') return [];
   const steps = operation['path'].split('/').slice(1);
@@ -51,7 +51,7 @@ function operationSecrets(operation: unknown): readonly SecretText[] {
   return secretTextsIn(fragment);
 }
 
-/** A kernel argument, an address, a file. */
+/** True if a text, such as a kernel argument, URL or file content, contains a secret. */
 export function holdsSecret(text: string): boolean {
   return partsOf(text).length > 0;
 }
@@ -63,7 +63,7 @@ function otherSecrets(value: unknown, path: Path, document: Readonly<Record<stri
     return value.flatMap((item, index) => otherSecrets(item, [...path, String(index)], document));
   if (isRecord(value))
     return Object.entries(value).flatMap(([key, item]) => otherSecrets(item, [...path, key], document));
-  // A password of digits alone is a number where nobody put it in quotes.
+  // An unquoted all-digit password is parsed as a number.
   const text = typeof value === 'boolean' ? undefined : asText(value);
   if (text === undefined) return [];
   const key = path.at(-1) ?? '';
@@ -82,7 +82,7 @@ function partsOf(text: string): readonly SecretPart[] {
 const ASSIGNMENT =
   /^\s*(?:export\s+|-\s+)?["']?([A-Za-z_][\w.-]*)["']?[ \t]*[=:][ \t]*(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"'#]+))/gm;
 
-/** A variable of a container. */
+/** Matches a container's `name`/`value` environment entry. */
 const ENTRY =
   /\bname["']?:[ \t]*["']?([A-Za-z_]\w*)["']?[ \t]*,?\s+["']?value["']?:[ \t]*(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"',}#]+))/g;
 
@@ -104,7 +104,7 @@ function manifestSecrets(text: string): readonly SecretPart[] {
         const owner = isRecord(metadata) ? (asText(metadata['name']) ?? '') : '';
         return [data, stringData].filter(isRecord).flatMap((values) =>
           Object.entries(values).flatMap(([key, value]) => {
-            // A block of several lines is indented in the text: each line is found by itself.
+            // A multi-line value is indented in the manifest, so match each line separately.
             const lines = (asText(value) ?? '').split('\n').filter((line) => isValue(line.trim()));
             return lines.map((line) => ({ text: line.trim(), name: asName([owner, key]) }));
           }),
@@ -120,7 +120,7 @@ function isValue(text: string): boolean {
   return text.length > 2 && !isReferenceText(text) && !/^(?:true|false|null|none|\/[\w./-]*)$/i.test(text);
 }
 
-/** By the nearest name above the field, and the field itself: `WG0_PRIVATE_KEY`, `GHCR_IO_PASSWORD`. */
+/** Derives a variable name from the field and its nearest named parent: `WG0_PRIVATE_KEY`, `GHCR_IO_PASSWORD`. */
 function nameOf(document: Readonly<Record<string, unknown>>, path: Path): string {
   const key = path.at(-1) ?? '';
   if (path.includes('env')) return asName([key]);
@@ -135,7 +135,7 @@ function nameOf(document: Readonly<Record<string, unknown>>, path: Path): string
   return asName([owner, key]);
 }
 
-/** Steps that tell nothing of which secret it is. */
+/** Path segments that are too generic to name a secret. */
 const PLAIN_STEPS = new Set(
   'machine cluster network interfaces wireguard vip registries config auth tls clientIdentity systemDiskEncryption encryption keys static peers providers resources issuer'.split(
     ' ',

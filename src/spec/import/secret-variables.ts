@@ -12,34 +12,34 @@ import { secretTextsIn, type SecretText } from './secret-texts.ts';
 
 export interface SecretVariable {
   readonly name: string;
-  /** Undefined where no key here opens the file: the patch still has `${NAME}`. */
+  /** Undefined if the file cannot be decrypted here. The patch then still has `${NAME}`. */
   readonly value?: string;
-  /** The encrypted file, as the cluster file names it; without one the variable is the environment's. */
+  /** The encrypted file's path in the cluster file. If absent, the value comes from the environment. */
   readonly file?: string;
-  /** Where it is in the file; its name, if absent. */
+  /** The key in the encrypted file. Defaults to `name`. */
   readonly key?: string;
-  /** Where it is found, if neither in a file nor under its own name in the environment. */
+  /** An explicit reference, if the value is neither in a file nor in the environment under its own name. */
   readonly reference?: PlainMap;
-  /** The value of one place: the same word elsewhere is there by chance. */
+  /** True if the value belongs to a single field, so the same text elsewhere is a coincidence. */
   readonly isOwn?: boolean;
 }
 
 export interface ReferringDraft {
   readonly draft: SpecDraft;
-  /** Those that the draft names now, by name. */
+  /** The variables that the draft now refers to, sorted by name. */
   readonly variables: readonly SecretVariable[];
 }
 
 export interface KnownVariables {
-  /** Those that the old files have for secrets. */
+  /** The variables that the old files use for secrets. */
   readonly secret: readonly SecretVariable[];
-  /** Others: a secret that is the value of one gets its name. */
+  /** Non-secret variables. A secret with the same value reuses the variable's name. */
   readonly open: readonly SecretVariable[];
-  /** The encrypted file that new ones are written to; without one they are the environment's. */
+  /** The encrypted file for new variables. If absent, they come from the environment. */
   readonly newIn?: string;
 }
 
-/** A secret that no known variable holds gets one of its own. */
+/** Replaces secrets with variable references, creating a variable for each unknown secret. */
 export function withReferences(draft: SpecDraft, known: KnownVariables = { secret: [], open: [] }): ReferringDraft {
   const names = new VariableNames(known, writtenNames(draft));
   const referring = (node: string, patches: readonly DraftPatch[]): readonly DraftPatch[] =>
@@ -61,7 +61,7 @@ export function withReferences(draft: SpecDraft, known: KnownVariables = { secre
   return { draft: { ...draft, nodes, patches, values: { ...draft.values, variables: references } }, variables };
 }
 
-/** For a rendering that is compared with the old configs; one that no key opens is `${NAME}` on both sides. */
+/** The variable values for the render that is compared with the old configs. A value that cannot be decrypted stays `${NAME}` on both sides. */
 export function resolvedVariables(variables: readonly SecretVariable[]): ResolvedFeature {
   return {
     name: VARIABLES,
@@ -85,7 +85,10 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
   );
 }
 
-/** Values of encrypted files that the cluster file shows, because they are in keys that take no reference. Shorter words are found anywhere. */
+/**
+ * Reports encrypted values that appear in the cluster file because their keys accept no reference. Values under 8 characters are skipped,
+ * since they match by chance.
+ */
 export function revealedNotes(text: string, encrypted: readonly SecretVariable[]): readonly ImportNote[] {
   return encrypted
     .filter((one) => (one.value ?? '').length >= 8 && standsIn(text, one))
@@ -116,7 +119,7 @@ function referringPatch(patch: DraftPatch, node: string, names: VariableNames): 
   return text === patch.text ? patch : { ...patch, text };
 }
 
-/** Scalars are compared as they are written: a passphrase of digits is no number. */
+/** Parses all scalars as strings, so that an all-digit passphrase is not read as a number. */
 function withoutSecrets(text: string, node: string, names: VariableNames): string {
   const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
@@ -129,7 +132,7 @@ function withoutSecrets(text: string, node: string, names: VariableNames): strin
         const secret = typeof scalar.value === 'string' && key !== 'key' ? secrets.get(scalar.value) : undefined;
         if (secret === undefined) return;
         scalar.value = referred(secret, node, names);
-        // In quotes it stays text, even if the value looks like a number.
+        // Quote the reference, so that the value stays a string even if it looks like a number.
         if (scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
         delete scalar.source;
         isChanged = true;
@@ -146,9 +149,9 @@ function referred({ written, parts }: SecretText, node: string, names: VariableN
   return text;
 }
 
-/** Anything shorter is found by chance. */
+/** Shorter values would match by coincidence. */
 const SHORTEST = 4;
-/** Words and numbers that any config has: a variable of the environment with such a value proves nothing. */
+/** Values common to any config. Matching an environment variable with such a value proves nothing. */
 const PLAIN = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
 
 class VariableNames {
@@ -156,7 +159,7 @@ class VariableNames {
   readonly #open: readonly SecretVariable[];
   readonly #newIn: string | undefined;
   readonly #used = new Map<string, SecretVariable>();
-  /** Names of `${NAME}` in the texts that mean something else. */
+  /** Names that the patches already use as `${NAME}` for something else. */
   readonly #taken: ReadonlySet<string>;
 
   constructor({ secret, open, newIn }: KnownVariables, written: ReadonlySet<string>) {
@@ -167,7 +170,7 @@ class VariableNames {
     this.#taken = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
 
-  /** Known variables in place of their values, in a text that says the values alone. `isAny`: also those of one place. */
+  /** Replaces the values of known variables with `${NAME}`. `isAny` includes variables marked `isOwn`. */
   put(text: string, isAny = false): string {
     let result = text;
     for (const { name, value, file, isOwn = false } of this.#known)

@@ -1,4 +1,4 @@
-/** Where in a machine config each key of the cluster file has its settings, and which machines another setting is for. */
+/** Maps cluster file keys to machine config paths, and decides which machines may share any other setting. */
 import { CONTROL_PLANE_KINDS } from '../../talos/validate/whole-config.ts';
 import type { Role } from '../model.ts';
 import { configChanges } from './config-patch.ts';
@@ -72,8 +72,8 @@ const OF_DISKS =
 const OF_IMAGE = /^(machine\.(kernel|install)|KernelModuleConfig|ExtensionServiceConfig)/;
 
 /**
- * Who else may get a setting that all machines of the cluster have. A worker refuses some settings of control planes, and a new machine has
- * other cards, and maybe other disks. `isAlone`: the cluster is one machine, whose hardware says nothing of the next one.
+ * Decides how widely a setting common to all machines may be shared. Workers reject some control plane settings, and a new machine has
+ * different cards and maybe disks. `isAlone` means a one-machine cluster, whose hardware is no guide to the next machine's.
  */
 export function reachOf(
   place: SettingPlace,

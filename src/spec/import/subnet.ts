@@ -4,7 +4,7 @@ import { isRecord } from '../patch-facts.ts';
 import type { DraftNode } from './draft.ts';
 import { asText } from './plain-yaml.ts';
 
-/** The network that every address lies in, when each static one says the same. */
+/** The subnet that contains every node's address, if all static addresses agree on it. */
 export function sharedSubnet(drafts: readonly DraftNode[]): string | undefined {
   const networks = new Set<string>();
   for (const { values } of drafts) {
@@ -13,7 +13,7 @@ export function sharedSubnet(drafts: readonly DraftNode[]): string | undefined {
     if (cidr !== undefined) networks.add(networkOf(cidr));
   }
   const [subnet, ...others] = networks;
-  // The mask of one host does not tell its network.
+  // A host prefix (/32 or /128) says nothing about the subnet.
   if (subnet === undefined || others.length > 0 || /\/(?:32|128)$/.test(subnet)) return undefined;
   const gateways = drafts.flatMap(({ values }) => asText(values['gateway']) ?? []);
   if (!gateways.every((gateway) => isInside(gateway, subnet) || isLinkLocal(gateway))) return undefined;
@@ -25,7 +25,7 @@ export function sharedSubnet(drafts: readonly DraftNode[]): string | undefined {
     : undefined;
 }
 
-/** The network says the prefix. */
+/** Removes the address prefix if `network.subnet` already implies it. */
 export function withoutPrefix(node: DraftNode, subnet: string): DraftNode {
   const { address } = node.values;
   const [ip, prefix] = typeof address === 'string' ? address.split('/') : [];

@@ -21,7 +21,7 @@ export class Budget {
   }
 }
 
-/** A function calls this before it builds a list. */
+/** Template functions call this before they build a list. */
 export function requireSteps(count: number): void {
   if (count > MAX_STEPS)
     throw new IchorError(
@@ -30,7 +30,7 @@ export function requireSteps(count: number): void {
     );
 }
 
-/** A function calls this before it builds a text that can be much longer than its arguments. */
+/** Template functions call this before they build a string that can be much longer than their arguments. */
 export function requireLength(characters: number): void {
   if (characters > MAX_CHARACTERS)
     throw new IchorError(

@@ -115,13 +115,13 @@ const COLLECTIONS: Readonly<Record<string, TemplateFunction>> = {
 
 export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = { ...TEXT, ...LOGIC, ...COLLECTIONS };
 
-/** Go's truth: zero values are false. */
+/** Go template truthiness: zero values are false. */
 export function isTrue(value: unknown): boolean {
   if (typeof value === 'object' && value !== null) return Object.keys(value).length > 0;
   return value !== undefined && value !== null && value !== false && value !== 0 && value !== '';
 }
 
-/** As Go prints it. */
+/** Formats a value as Go prints it. */
 export function goText(value: unknown): string {
   if (value === undefined || value === null) return '';
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;
@@ -160,7 +160,7 @@ function divisor(value: unknown): number {
   return whole(value);
 }
 
-/** Keys in order, and what HTML reads escaped, as `encoding/json` writes it. */
+/** Matches Go's `encoding/json`: sorted keys and escaped HTML characters. */
 function goJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(goJson).join(',')}]`;
   if (isRecord(value))
@@ -200,7 +200,10 @@ function itemOf(holder: unknown, key: unknown): unknown {
 
 const COMPARISON = /(>=|<=|!=|>|<|=)?\s*v?(\d+\.\d+\.\d+(?:-[\w.]+)?)/g;
 
-/** Comparisons with whole versions, such as `>= 1.14.0-0`. As in Sprig, a pre-release only meets one that names a pre-release. */
+/**
+ * Supports constraints with full versions, such as `>= 1.14.0-0`. As in Sprig, a pre-release satisfies only a constraint that names a
+ * pre-release.
+ */
 function satisfies(text: string, constraint: string): boolean {
   const version = tryParseVersion(text);
   if (version === undefined) throw new IchorError('invalid-input', `${JSON.stringify(text)} is no version`);

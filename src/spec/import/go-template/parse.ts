@@ -5,11 +5,11 @@ import { requireSteps } from './budget.ts';
 export type Operand =
   | { readonly kind: 'constant'; readonly value: unknown }
   | { readonly kind: 'function'; readonly name: string }
-  /** `of` is `.`, `$`, `$name` or what stands in brackets. */
+  /** `of` is `.`, `$`, `$name` or a parenthesised pipeline. */
   | { readonly kind: 'fields'; readonly of: string | Pipeline; readonly names: readonly string[] };
 
 export interface Pipeline {
-  /** Before `:=` or `=`. */
+  /** The variables to the left of `:=` or `=`. */
   readonly variables: readonly string[];
   readonly isAssignment: boolean;
   readonly commands: readonly (readonly Operand[])[];
@@ -36,7 +36,7 @@ export interface Block {
   readonly otherwise: readonly Part[];
 }
 
-/** A template that cannot be read or run. `isUnsupported`: Go could. */
+/** A template failed to parse or run. `isUnsupported` means that it uses a Go feature that Ichor lacks. */
 export class TemplateError extends IchorError {
   readonly action: Action;
   readonly isUnsupported: boolean;
@@ -51,7 +51,7 @@ export class TemplateError extends IchorError {
 export function parseTemplate(template: string): readonly Part[] {
   const pieces = piecesOf(template).values();
   const { parts, end } = partsFrom(pieces, 0);
-  if (end !== undefined) throw new TemplateError(end, 'nothing has begun here');
+  if (end !== undefined) throw new TemplateError(end, 'there is no matching if, with or range');
   return parts;
 }
 
@@ -61,7 +61,7 @@ const ACTION = /\{\{(-\s)?(\s*\/\*[^]*?\*\/\s*?|(?:"(?:\\.|[^"\\\n])*"|`[^`]*`|[
 /** Keeps the search for an action's end short. */
 const LONGEST_ACTION = 65_536;
 
-/** `{{-` and `-}}` take the white space beside them away. */
+/** Splits a template into text and actions. `{{-` and `-}}` trim adjacent whitespace. */
 function piecesOf(template: string): readonly Piece[] {
   const pieces: Piece[] = [];
   let at = 0;
@@ -84,7 +84,7 @@ function piecesOf(template: string): readonly Piece[] {
 
 const DEEPEST = 100;
 
-/** Up to the next `else` or `end`, which is returned too. */
+/** Parses up to the next `else` or `end`, and also returns that action. */
 function partsFrom(
   pieces: Iterator<Piece, undefined>,
   depth: number,

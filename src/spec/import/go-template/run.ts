@@ -18,14 +18,14 @@ export interface TemplateUse {
   /** The file or key that has the template, and what to do when Ichor cannot run it. */
   readonly place: string;
   readonly hint: string;
-  /** Default: the key of a map; one that is not there is an error. */
+  /** Looks up a field. The default reads a map key, and throws if the key is missing. */
   readonly field?: (holder: unknown, name: string) => unknown;
   readonly functions?: Readonly<Record<string, TemplateFunction>>;
 }
 
 export interface RunTemplate {
   readonly text: string;
-  /** Of the branches that were taken. */
+  /** The template comments in the branches that were taken. */
   readonly comments: readonly string[];
 }
 
@@ -57,7 +57,7 @@ interface Scope {
   readonly variables: Map<string, { value: unknown }>;
 }
 
-/** Ends the loop, or this turn of it. */
+/** A pending `break` or `continue`. */
 type Jump = 'break' | 'continue' | undefined;
 
 class Run {
@@ -137,7 +137,7 @@ class Run {
     const values: unknown[] = [];
     for (const operand of operands) {
       values.push(this.#value(operand, scope, action));
-      // These two stop at the first value that decides: the next may be a key that is not there.
+      // `and` and `or` short-circuit, because a later operand may refer to a missing key.
       if ((name === 'and' || name === 'or') && isTrue(values.at(-1)) === (name === 'or')) return values.at(-1);
     }
     this.#budget.spend([...values, ...piped]);
@@ -184,7 +184,7 @@ function bind({ variables, isAssignment }: Pipeline, values: readonly unknown[],
   }
 }
 
-/** A map goes in the order of its keys. */
+/** Maps are iterated in sorted key order. */
 function entriesOf(value: unknown, action: Action): readonly (readonly [unknown, unknown])[] {
   if (value === undefined || value === null) return [];
   if (Array.isArray(value)) return [...value.entries()];

@@ -1,4 +1,4 @@
-/** The comments of a `talconfig.yaml`, each with the place that it describes: people write there why things are as they are. */
+/** Extracts the comments of a `talconfig.yaml` with the paths they describe, so that the user's explanations survive the import. */
 import { CST, isMap, isPair, isScalar, isSeq, Lexer, LineCounter, parseDocument, type Node } from 'yaml';
 import { pathText } from '../../../talos/documents/finding.ts';
 import { itemName, type Remark } from '../remarks.ts';
@@ -8,7 +8,7 @@ export interface FileComment extends Remark {
   readonly place: string;
 }
 
-/** Without the place in the old file. */
+/** The comment's lines, without its path in the old file. */
 export function linesOf({ above, beside, below }: FileComment): Omit<Remark, 'path'> {
   return { above, below, ...(beside !== undefined && { beside }) };
 }
@@ -57,7 +57,7 @@ export function commentsOf(text: string): readonly FileComment[] {
   return [...found.values()];
 }
 
-/** The key or item before a comment at the same depth, when nothing less deep is between them. */
+/** The preceding key or item in the comment's column, unless a less indented one lies between them. */
 function siblingOf(before: readonly Subject[], column: number): Subject | undefined {
   const last = before.findLast((subject) => subject.column <= column);
   return last?.column === column ? last : undefined;
@@ -71,7 +71,7 @@ function commentLines(text: string): readonly CommentLine[] {
   lines.lineStarts.unshift(0);
   for (const token of new Lexer().lex(text)) {
     const type = CST.tokenType(token);
-    // Marks of the lexer are no part of the text; a token after a scalar's mark is its content, even if it looks like a mark.
+    // Lexer markers are not part of the text. The token after a scalar marker is always scalar content.
     const isMark = type === 'scalar' || type === 'doc-mode' || type === 'flow-error-end';
     if (type === 'comment' && !isContent) {
       const { line, col } = lines.linePos(offset);
@@ -84,7 +84,7 @@ function commentLines(text: string): readonly CommentLine[] {
   return found;
 }
 
-/** Every key and item, in the order of the text; of those that begin in one line the outermost first. */
+/** All keys and list items in text order. On a shared line, the outermost comes first. */
 function subjectsOf(text: string): readonly Subject[] {
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false });

@@ -7,13 +7,13 @@ import { asText, recordList, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 
 export interface Device {
-  /** Name of the link: its own, or the alias that talhelper gives to what a selector finds. */
+  /** The link's own name, or the alias that talhelper gives a link chosen by selector. */
   readonly name: string;
   readonly value: PlainMap;
   readonly selector?: PlainMap;
 }
 
-/** Aliases count through all devices of a node, skipping names that are taken. */
+/** Aliases are numbered across all devices of a node, skipping names in use. */
 export function namedDevices(interfaces: unknown): readonly Device[] {
   const values = recordList(interfaces);
   const taken = new Set(values.map((value) => asText(value['interface']) ?? '').filter((name) => name !== ''));
@@ -44,7 +44,7 @@ function freeName(prefix: string, taken: Set<string>, counters: Map<string, numb
   }
 }
 
-/** In talhelper's order; documents of one kind together. */
+/** Returns the documents in talhelper's order, grouped by kind. */
 export function linkDocuments(devices: readonly Device[]): readonly PlainMap[] {
   return [
     ...devices.flatMap(aliasDocuments),
@@ -101,7 +101,7 @@ function selectorExpression(selector: PlainMap): string {
   return terms.join(' && ');
 }
 
-/** v1alpha1's words on the left. */
+/** Maps v1alpha1 bond keys to the keys of talhelper's BondConfig. */
 const BOND_WORDS: Readonly<Record<string, string>> = {
   mode: 'bondMode',
   xmitHashPolicy: 'xmitHashPolicy',
@@ -129,7 +129,7 @@ const BOND_WORDS: Readonly<Record<string, string>> = {
   arpIPTarget: 'arpIPTargets',
 };
 
-/** A bond's own part of its document; zero is "not said" to talhelper. */
+/** The bond-specific fields of a BondConfig. talhelper treats zero as unset. */
 export function bondBody(name: string, bond: PlainMap): PlainMap {
   const members = recordList(bond['deviceSelectors']).map((_, index) => `${name}-m${index}`);
   const links = [...textList(bond['interfaces']), ...members];
@@ -228,7 +228,7 @@ function commonBody(value: PlainMap): PlainMap {
   };
 }
 
-/** A bare address is a host's. */
+/** An address without a prefix gets /32 or /128. */
 export function withPrefix(address: string): string {
   if (address.includes('/')) return address;
   return `${address}/${address.includes(':') ? 128 : 32}`;
@@ -239,7 +239,7 @@ export function isDefaultRoute(route: PlainMap): boolean {
   return network === '' || network === '0.0.0.0/0' || network === '::/0';
 }
 
-/** The gateway's family says which default route is meant. */
+/** A default route has no destination; the gateway determines its IP family. */
 export function documentRoute(route: PlainMap): PlainMap {
   const { gateway, source, metric, mtu } = route;
   return without({
@@ -251,7 +251,7 @@ export function documentRoute(route: PlainMap): PlainMap {
   });
 }
 
-/** The expression of `mac:` and aliases needs a whole address. */
+/** Returns the selector's MAC only if it is complete, because `mac:` and aliases cannot take a pattern. */
 export function exactMac(selector: PlainMap | undefined): string | undefined {
   const text =
     asText(mapAt({ selector }, 'selector')['hardwareAddr']) ?? asText(mapAt({ selector }, 'selector')['permanentAddr']);

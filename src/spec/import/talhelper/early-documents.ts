@@ -1,6 +1,6 @@
 /**
- * talhelper 3.1.16 was built before Talos 1.14 was released (over its library 1.14.0-alpha.2). What it generates for 1.14 is valid, and not quite
- * what Talos itself generates.
+ * talhelper 3.1.16 was built against the Talos 1.14.0-alpha.2 library. Its 1.14 output is valid, but differs slightly from that of the final
+ * release.
  */
 import { configValues } from '../../../talos/config-values.ts';
 import { documentOf, encodeDocumentsFor, type Document, type PlainObject } from '../../../talos/documents-text.ts';
@@ -12,12 +12,12 @@ import type { SecretVariable } from '../secret-variables.ts';
 import { document } from './devices.ts';
 import { patchYaml } from './links.ts';
 
-/** Documents that came later. */
+/** Document kinds added after 1.14.0-alpha.2. */
 const LATER = ['SecurityProfileConfig', 'KubeCoreDNSConfig'];
 const ENCRYPTION = 'KubeEtcdEncryptionConfig';
 const EARLY_KEY = 'key1';
 
-/** The documents that Talos 1.14 generates, as talhelper's library did. */
+/** Adjusts Talos 1.14's generated documents to match talhelper's pre-release library. */
 export function asGeneratedEarly(documents: readonly Document[]): readonly Document[] {
   return documents.flatMap((one) => {
     const { kind = '', name, value } = one;
@@ -31,19 +31,19 @@ function withEarlyKey(value: PlainObject): PlainObject {
   return JSON.parse(JSON.stringify(value).replace('"name":"key2"', `"name":"${EARLY_KEY}"`));
 }
 
-/** A config in the documents of 1.14, converted from older forms: for comparing. */
+/** Migrates a config to the 1.14 document format, for comparison. */
 export function inDocuments(documents: readonly Document[], talos: string): readonly Document[] {
   if (!hasKubernetesDocuments(parseContract(talos))) return documents;
   const { text } = migrateConfig(encodeDocumentsFor(documents, talos), { from: 'v1.11.0', to: talos });
   return (configValues(text) ?? []).filter(isPlainObject).map(documentOf);
 }
 
-/** What `configValues` reads is plain. */
+/** `configValues` returns only plain data, so a record check is enough. */
 function isPlainObject(value: unknown): value is PlainObject {
   return isRecord(value);
 }
 
-/** Kubernetes finds the key of what it has encrypted by its name: a control plane that has it under another one cannot read any Secret. */
+/** Keeps talhelper's encryption key name. Kubernetes looks keys up by name, so a control plane with another name could not read any Secret. */
 export function encryptionPatches(): readonly DraftPatch[] {
   const keys = [{ name: EARLY_KEY, secret: `\${${ENCRYPTION_VARIABLE}}` }];
   const config = { resources: [{ providers: [{ secretbox: { keys } }], resources: ['secrets'] }] };
@@ -54,7 +54,7 @@ export function encryptionPatches(): readonly DraftPatch[] {
   ];
 }
 
-/** `file`: the encrypted bundle; one in the clear cannot be referred to, so that the environment has the value. */
+/** `file` is the encrypted bundle. A plaintext bundle cannot be referenced, so the value then comes from the environment. */
 export function encryptionVariable(value: string, file: string | undefined): SecretVariable {
   return {
     name: ENCRYPTION_VARIABLE,

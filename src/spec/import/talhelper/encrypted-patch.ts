@@ -1,4 +1,4 @@
-/** A patch from a file that SOPS has encrypted: what is encrypted there becomes a reference to its place in the file, and all else is text. */
+/** Imports a SOPS-encrypted patch. Each encrypted value becomes a reference into the file, and the rest is inlined. */
 import { isMap, isPair, isScalar, isSeq, parseAllDocuments, parseDocument, visit, type Node, type Pair } from 'yaml';
 import { scalarsAsWritten } from '../../../base/yaml-text.ts';
 import { filledPatch } from '../../patch-variables.ts';
@@ -7,21 +7,21 @@ import { sameValues } from './patch-text.ts';
 
 export interface EncryptedFile {
   readonly file: string;
-  /** Decrypted. */
+  /** The decrypted content. */
   readonly text: string;
-  /** As it is in the file. */
+  /** The content as stored on disk. */
   readonly encrypted: string;
 }
 
 export interface ReferringPatch {
-  /** With `${NAME}` for each encrypted value. */
+  /** The patch with `${NAME}` in place of each encrypted value. */
   readonly text: string;
   readonly variables: readonly SecretVariable[];
 }
 
 /**
- * Undefined where a value has no place that a reference can name: an entry of a list with several, or a file of several documents. Templates and
- * variables of talhelper in such a file cannot be told from its values either.
+ * Returns undefined if a value cannot be referenced: it is in a multi-item list or a multi-document file. Also returns undefined if the file
+ * has talhelper templates or variables, which cannot be told apart from its values.
  */
 export function referringPatch(
   { file, text, encrypted }: EncryptedFile,
@@ -31,14 +31,14 @@ export function referringPatch(
   const [document] = 'empty' in documents ? [] : documents;
   if (document === undefined || documents.length > 1 || document.errors.length > 0 || /\$\{?\w|\{\{/.test(text))
     return undefined;
-  // Operations are made into another patch, in which a reference would not be found again.
+  // JSON patch operations are converted to another patch, which would lose track of the references.
   if (!isMap(document.contents)) return undefined;
   const cipher = parseDocument(encrypted, { prettyErrors: false });
   const variables = new Map<string, SecretVariable>();
   let isWhole = true;
   visit(document, {
     Scalar(role, scalar, ancestors) {
-      // No number and no name of a document is a secret, and a reference would hide what the patch is about.
+      // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (role === 'key' || typeof scalar.value !== 'string') return;
       const place = placeOf(ancestors, scalar);
       // SOPS may leave some values as they are.
@@ -102,7 +102,7 @@ function withoutRemarks(contents: Node | null): void {
   });
 }
 
-/** `machine.env.REGISTRY_TOKEN` → `REGISTRY_TOKEN`; with more of the path where that is taken. */
+/** Names a variable after the last key (`machine.env.REGISTRY_TOKEN` → `REGISTRY_TOKEN`), adding parent keys if that name is taken. */
 function freeName(keys: readonly string[], isTaken: (name: string) => boolean): string {
   const words = keys.map((key) => key.replaceAll(/\W+/g, '_').toUpperCase());
   for (let count = 1; count <= words.length; count += 1) {

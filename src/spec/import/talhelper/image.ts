@@ -1,4 +1,7 @@
-/** The image of a talhelper node in the cluster file's words: by what it holds where that gives the same installer, else by its id. */
+/**
+ * Converts a talhelper node's image to cluster file keys. It lists the image's contents if that gives the same installer, and otherwise uses
+ * the schematic id.
+ */
 import { schematicId } from '../../../talos/schematic/schematic.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import type { ImageWords, MachineImage } from '../machine-image.ts';
@@ -16,13 +19,13 @@ export interface ImageWord {
   readonly image: PlainMap;
 }
 
-/** Undefined when the wants cannot be planned. */
+/** Returns the installer for the requested image, or undefined if that image cannot be planned. */
 export type InstallerOf = (wants: ImageWord) => string | undefined;
 
 export type ImageDraft = ImageWords;
 
 interface WantedInstaller {
-  /** As the finished config names it: talhelper's own, or the one of a patch. */
+  /** The installer in the final config, set by talhelper or by a patch. */
   readonly installer: string;
   readonly installerOf: InstallerOf;
   readonly imageOf: (machine: MachineImage) => ImageWords;
@@ -41,12 +44,12 @@ export function imageDraft(
     .find((image) => installerOf({ talos: project.talos, platform: mode, image }) === installer);
   if (named !== undefined)
     return { ...draftOf({ ...(mode !== 'metal' && { platform: mode }), image: named }), ...guestOf(named) };
-  // The installer of a patch may be for another platform than `machineSpec` says, which only shapes talhelper's own.
+  // A patched installer may be for a different platform, since `machineSpec` affects only talhelper's own installer.
   const platform = /\/[a-z0-9-]+-installer(-secureboot)?\//.test(installer) ? undefined : mode;
   return imageOf({ talos: project.talos, installer, platform, arch, kernelArgs: [] });
 }
 
-/** A machine with the guest agent is a VM. `hardware` sorts the extensions, which may give another id for the same image: that is no upgrade. */
+/** A machine with the guest agent is a VM. `hardware` sorts the extensions, which may change the schematic id but causes no upgrade. */
 function guestOf(image: PlainMap): ImageDraft {
   return textList(image['extensions']).includes('qemu-guest-agent') ? { hardware: ['qemu'] } : {};
 }
@@ -58,7 +61,7 @@ function draftOf({ platform, image }: ImageDraft): ImageDraft {
   };
 }
 
-/** From the most readable on. */
+/** The possible `image` values, most readable first. */
 function candidatesFor(node: ProjectNode): readonly PlainMap[] {
   const schematic = schematicOf(node);
   const customization = valueAt(schematic, 'customization');

@@ -39,18 +39,18 @@ import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
 
 export interface ImportTools {
-  /** Of any cluster: which patch order is needed does not depend on its secrets. */
+  /** Any bundle will do, because the patch order does not depend on secrets. */
   readonly bundle: SecretsBundle;
-  /** The installer image that a node with these wants renders with. */
+  /** Computes the installer for a requested image. */
   readonly installerOf: InstallerOf;
   /** The keys for an installer that is not talhelper's own. */
   readonly imageOf: (machine: MachineImage) => ImageWords;
-  /** A path that talconfig.yaml names, as the cluster file will name it. */
+  /** Converts a path in talconfig.yaml to the path to write in the cluster file. */
   readonly relocated: (path: string) => string;
 }
 
 export interface ImportedNode {
-  /** In the cluster file. */
+  /** The node's name in the cluster file. */
   readonly name: string;
   readonly source: ProjectNode;
 }
@@ -58,10 +58,10 @@ export interface ImportedNode {
 export interface TalhelperImport {
   readonly text: string;
   readonly nodes: readonly ImportedNode[];
-  /** Those that its patches refer to, with their values. */
+  /** The variables that the patches refer to, with their values. */
   readonly variables: readonly SecretVariable[];
   readonly notes: readonly ImportNote[];
-  /** Files that the cluster file names, as it names them. */
+  /** The paths of the files that the cluster file refers to. */
   readonly files: readonly string[];
 }
 
@@ -125,7 +125,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   };
 }
 
-/** Of a cluster that has one. */
+/** The variable for the secretbox key. Empty unless the project has a secrets file and uses the 1.14 documents. */
 function encryptionKey(
   { talos, secrets, hasEncryptedSecrets }: Project,
   bundle: SecretsBundle,
@@ -139,7 +139,7 @@ export interface NamedNode extends ImportedNode {
   readonly address: string;
 }
 
-/** One config for several machines becomes as many nodes. */
+/** An entry with several addresses becomes one node per address. */
 function expandedNodes(project: Project): readonly NamedNode[] {
   return project.nodes.flatMap((source) => {
     const base = source.hostname.toLowerCase();
@@ -177,7 +177,7 @@ function leadingPatches(project: Project, bundle: SecretsBundle): readonly Patch
         throw reason;
       }
     });
-  // A template means something else on each node.
+  // Templates are excluded, because they evaluate differently on each node.
   const plain = project.patches.filter(({ text }) => !isTemplate(text));
   if (plain.length === 0 || commutes(plain)) return plain;
   const some = plain.filter((patch) => commutes([patch]));
@@ -188,9 +188,9 @@ interface Drafting {
   readonly project: Project;
   readonly tools: ImportTools;
   readonly vip: string | undefined;
-  /** Of the cluster file. */
+  /** The cluster file's Talos version. */
   readonly talos: string;
-  /** Which patches of the cluster must come after all others. */
+  /** Indices of the cluster patches that must be applied last. */
   readonly last: readonly number[];
 }
 
@@ -237,7 +237,7 @@ function nodeDraft({ project, tools, vip, last, talos }: Drafting, node: NamedNo
   };
 }
 
-/** Talos refuses its own KubeSpan document beside the old words for it, which talhelper's configs are without. */
+/** Deletes the generated KubeSpanConfig, which talhelper's configs lack, because Talos rejects it alongside `machine.network.kubespan`. */
 function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly DraftPatch[] {
   if (!hasKubeSpanDocument(parseContract(project.talos))) return [];
   const legacy = madeByTalhelper(project, node, bundle).find(({ kind }) => kind === undefined);
@@ -250,7 +250,10 @@ function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: Se
   ];
 }
 
-/** Up to Talos 1.11 a machine that boots with GRUB has its arguments from here alone; an image that is named by its id does not say them. */
+/**
+ * Up to Talos 1.11, a GRUB machine gets its kernel arguments only from the config. An image given by schematic id does not list them, so add a
+ * patch.
+ */
 function grubArguments(project: Project, node: ProjectNode, { image }: ImageDraft): readonly DraftPatch[] {
   const args = repeatedKernelArgs(node);
   const isSaid = image !== undefined && 'kernelArgs' in image;
@@ -258,12 +261,15 @@ function grubArguments(project: Project, node: ProjectNode, { image }: ImageDraf
   return [{ text: patchYaml({ machine: { install: { extraKernelArgs: args } } }) }];
 }
 
-/** Of all nodes. */
+/** The final installer image of each node. */
 export function installersOf(project: Project, bundle: SecretsBundle): readonly string[] {
   return project.nodes.map((node) => finalInstaller(project, node, bundle));
 }
 
-/** What a node's config installs is what it runs, also where `talosVersion` has moved on. Another minor would be another form of config. */
+/**
+ * A node runs its installer's version, even if `talosVersion` was raised since. A different minor is ignored, because it would change the
+ * config format.
+ */
 function talosOf(project: Project, installer: string): string {
   const tag = /:(v\d+\.\d+\.\d+)$/.exec(installer)?.[1];
   return tag !== undefined && minorOf(tag) === minorOf(project.talos) ? tag : project.talos;
@@ -310,7 +316,7 @@ function draftPatch({ text, referring, reference, asWritten, remarks }: PatchSou
   return { ...patch, ...(reference !== undefined && { reference: `@${tools.relocated(reference.slice(1))}` }) };
 }
 
-/** Talos before 1.14 takes one v1alpha1 part a patch; talhelper's newer library took several, which become patches of their own. */
+/** Talos before 1.14 allows one v1alpha1 document per patch. talhelper's newer library allowed several, so such a patch is split. */
 function isSplit(text: string): boolean {
   if (text.includes('{{') || !/^---/m.test(text)) return false;
   return plainDocuments(text).filter((part) => isRecord(part) && part['kind'] === undefined).length > 1;
@@ -345,7 +351,7 @@ function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
   });
 }
 
-/** Talos takes any text; the file's name of a cluster is a DNS label. */
+/** Talos accepts any cluster name, but the cluster file needs a DNS label. */
 function clusterName(project: Project): string {
   const written = requiredText(project.values, 'clusterName', project.file);
   return clusterNameOf(written);
@@ -376,7 +382,7 @@ function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown 
   return endpointWord(requiredText(project.values, 'endpoint', project.file), planes);
 }
 
-/** The file leaves out a slash after the port, and the text is the issuer of service-account tokens. */
+/** The cluster file drops a slash after the port. A patch restores it, because the exact URL is the service-account token issuer. */
 function endpointPatches(project: Project): readonly DraftPatch[] {
   const endpoint = requiredText(project.values, 'endpoint', project.file);
   if (!/:\d+\/$/.test(endpoint)) return [];

@@ -49,12 +49,12 @@ export function factoryOf(project: Project): PlainMap {
   return isRecord(imageFactory) ? imageFactory : {};
 }
 
-/** As talhelper reads it: keys that it does not know are not part of the schematic. */
+/** Reads the node's schematic, dropping unknown keys as talhelper does. */
 export function schematicOf(node: ProjectNode): PlainMap {
   return schematicFrom(node.values['schematic']);
 }
 
-/** How the node is booted the first time: `machineSpec.bootMethod`, and the schematic that its boot media have for themselves. */
+/** The node's `boot` key, from `machineSpec.bootMethod` and the separate schematic for boot media. */
 export function bootWord(node: ProjectNode): PlainMap | undefined {
   const method = BOOT_METHODS[asText(machineSpecOf(node).written['bootMethod']) ?? ''];
   const own = node.values['imageSchematic'];

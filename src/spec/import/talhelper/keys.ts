@@ -1,6 +1,6 @@
-/** Every key that talhelper reads in a `talconfig.yaml` (v3.1.16, `pkg/config/config.go`). It ignores any other without a word. */
+/** Every key that talhelper reads in a `talconfig.yaml` (v3.1.16, `pkg/config/config.go`). It silently ignores all others. */
 
-/** A node says these itself, or its group (`controlPlane`, `worker`) says them for it. */
+/** Keys that can be set on a node or on its group (`controlPlane`, `worker`). */
 const GROUP_KEYS = [
   'nodeLabels',
   'nodeAnnotations',
@@ -62,7 +62,7 @@ export const KEYS = {
   ],
 } as const satisfies Record<string, readonly string[]>;
 
-/** Names of other tools and of old releases that people left in their files, and where the thing went. */
+/** Leftover keys from other tools and old releases, each with an explanation. */
 export const FORMER_KEYS: Readonly<Record<string, string>> = {
   configPatches: 'talhelper 3 reads `patches` only',
   inlinePatch: 'talhelper 3 reads `patches` only',

@@ -78,7 +78,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
     values: without({
       address: own ?? reserved,
       mac,
-      // Its entry under `links` is found by the MAC.
+      // A MAC-only link needs no `link`, because its entry is matched by MAC.
       link: primary.name === '' || isOnVlan || (form.isDocumented && isMacOnly(primary)) ? undefined : primary.name,
       gateway,
       links: links.length > 0 ? links : undefined,
@@ -129,7 +129,7 @@ function isMacOnly({ selector }: Device): boolean {
   return selector !== undefined && Object.keys(selector).join() === 'hardwareAddr' && exactMac(selector) !== undefined;
 }
 
-/** A selector that is not a MAC and has no static address names no link to which Ichor could assign the address. */
+/** Falls back to a patch: without a MAC or static address, Ichor cannot tell which link gets the node's address. */
 function legacyAsPatch(node: ProjectNode, address: unknown): NetworkDraft {
   const comment = 'the link is chosen by a selector that the file has no other word for';
   return { values: { address }, patches: interfacesPatch(node, comment) };
@@ -140,7 +140,7 @@ function interfacesPatch(node: ProjectNode, comment: string): readonly DraftPatc
   return interfaces.length === 0 ? [] : [{ text: patchYaml({ machine: { network: { interfaces } } }), comment }];
 }
 
-/** Nothing for the only link when address, gateway and VIP say it all. */
+/** Returns no entry for a node's only link if address, gateway and VIP describe it fully. */
 function linkOf(device: Device, form: Form): readonly PlainMap[] {
   const { value, name, selector } = device;
   if (form.isDocumented && value['wireguard'] !== undefined) return [];
@@ -158,10 +158,7 @@ function linkOf(device: Device, form: Form): readonly PlainMap[] {
   return [without({ ...who, ...found, ...body })];
 }
 
-/**
- * The selector of talhelper's `LinkAliasConfig`. The card that the node is known by has the same key on every machine, so that a class can
- * set it.
- */
+/** The selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
 function selectorWord(device: Device, isPrimary: boolean): PlainMap | undefined {
   const [alias] = aliasDocuments(device);
   if (alias === undefined) return undefined;
@@ -179,7 +176,7 @@ function linkBody(device: Device, form: Form): PlainMap {
   const isFirst = addresses[0]?.split('/')[0] === form.address;
   const needsAddress = !form.isDocumented && name === '' && !(isMacOnly(device) && selector !== undefined);
   const dhcp = dhcpWord(value, { isPrimary, isStatic: isPrimary && isStatic });
-  // With DHCP beside it, the static address is in the same entry, which shows that both are meant.
+  // If the link also uses DHCP, keep the static address in the entry to show that both are intended.
   const isImplied = isPrimary && isStatic && isFirst && !needsAddress && dhcp !== true;
   const listed = isImplied ? addresses.slice(1) : addresses;
   const routes = recordList(value['routes']);
@@ -215,7 +212,7 @@ function dhcpWord(
   return wants === isDefault ? undefined : wants;
 }
 
-/** The default route when it is the first one and has nothing but its gateway. */
+/** The gateway of the first route, if that is the only default route and has no other settings. */
 function plainGateway({ value }: Device): string | undefined {
   const [first, ...others] = recordList(value['routes']);
   if (first === undefined || !isDefaultRoute(first) || others.some(isDefaultRoute)) return undefined;
@@ -223,7 +220,7 @@ function plainGateway({ value }: Device): string | undefined {
   return words.every(([key]) => key === 'network' || key === 'gateway') ? asText(first['gateway']) : undefined;
 }
 
-/** talhelper joins any parent and id with a dot; Talos' own rule, which is Ichor's, shortens long ones. */
+/** talhelper always names a VLAN `parent.id`. Talos and Ichor shorten long names, so those are set explicitly. */
 function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   const name = parent.length > 10 ? `${parent}.${String(vlan['vlanId'])}` : undefined;
   const { dhcpOptions: _, addresses, routes, dhcp, ...rest } = vlan;
@@ -236,7 +233,7 @@ function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   });
 }
 
-/** v1alpha1's own words that need no translation before 1.12. */
+/** v1alpha1 keys that are passed through unchanged before 1.12. */
 function legacyRest(value: PlainMap): PlainMap {
   const { dhcpOptions, wireguard, dummy, ignore } = value;
   return { dhcpOptions, wireguard, dummy, ignore };
@@ -256,7 +253,7 @@ function devicePatches(device: Device): readonly DraftPatch[] {
   return [...memberAliases(device), ...options].map((document) => ({ text: patchYaml(document) }));
 }
 
-/** The bare DHCPv4 document is Ichor's own. */
+/** Skips a DHCPv4Config without options, which Ichor generates itself. */
 function moreThanDefault(name: string, options: unknown): readonly PlainMap[] {
   return dhcpDocuments(name, options).filter(
     (document) => document['kind'] !== 'DHCPv4Config' || document['routeMetric'] !== undefined,

@@ -5,7 +5,7 @@ import { withLiterals } from '../literals.ts';
 import { madeByTalhelper } from './made.ts';
 import type { Project } from './project.ts';
 
-/** While a variable lacks its value, no placeholder is known to be intended. */
+/** Does nothing while any variable is unset, because a placeholder might then be unintended. */
 export function withSentLiterals(draft: SpecDraft, project: Project, bundle: SecretsBundle): SpecDraft {
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   if (project.unfilled !== undefined || !patches.some(({ text }) => text.includes('${'))) return draft;

@@ -1,7 +1,6 @@
 /**
- * What talhelper makes of its project, document by document (v3.1.16: `pkg/generate/config.go`, `pkg/talos/*.go`), so that an import can be
- * compared with it without the program. The order of steps is talhelper's: generated config, node's own settings, documents, patches of
- * group and node, patches of the cluster, extra manifests.
+ * Reproduces talhelper's output (v3.1.16: `pkg/generate/config.go`, `pkg/talos/*.go`), so that an import can be checked without the program.
+ * The steps follow talhelper's order: generated config, node settings, documents, group and node patches, cluster patches, extra manifests.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { documentOf, type Document } from '../../../talos/documents-text.ts';
@@ -24,11 +23,11 @@ import type { PatchSource } from './patch-reader.ts';
 import type { Project, ProjectNode } from './project.ts';
 import { renderGoTemplate } from './template.ts';
 
-/** talhelper 3.1.16 is built over Talos' library of 1.14 and asks it for the contract of the node's version. */
+/** talhelper 3.1.16 uses the Talos 1.14 library, with the version contract of the node. */
 const LIBRARY = 'v1.14.1';
 
 export interface MadeOptions {
-  /** Patches of the cluster that go before those of group and node, as a cluster file has them; talhelper's own order has none. */
+  /** Cluster patches to apply before group and node patches, as a cluster file does. Empty for talhelper's own order. */
   readonly first: readonly PatchSource[];
 }
 
@@ -55,7 +54,7 @@ function unpatched(project: Project, node: ProjectNode, bundle: SecretsBundle): 
   return patched(withoutCni(project, own), [...nodeDocuments(project, node)]);
 }
 
-/** The node and the patches of the cluster with their templates evaluated for it, each round over what the one before has made. */
+/** Evaluates the templates in the node's and the cluster's patches. Each round sees the config that the previous round produced. */
 export function evaluatedPatches(
   project: Project,
   node: ProjectNode,
@@ -79,7 +78,7 @@ function legacyOf(documents: readonly Document[]): PlainMap {
   return documents.find(({ kind }) => kind === undefined)?.value ?? {};
 }
 
-/** Put behind the config as they are written: no patch, so that Talos' own form of values is not theirs. */
+/** Appends extra manifests verbatim. They are not patches, so Talos does not normalise their values. */
 function withManifests(documents: readonly Document[], manifests: readonly PatchSource[]): readonly Document[] {
   const legacy = legacyOf(documents);
   const added = manifests.flatMap((manifest) =>
@@ -134,7 +133,7 @@ function machineFragment(project: Project, node: ProjectNode, bundle: SecretsBun
         diskSelector: values['installDiskSelector'] ?? undefined,
         image: installerImage(project, node),
         extraKernelArgs: usesUkiCommandLine(contract) ? undefined : repeatedKernelArgs(node),
-        // In earlier contracts the generator says it.
+        // For earlier contracts, the generator sets `wipe` itself.
         wipe: hasKubernetesDocuments(contract) ? false : undefined,
       }),
       disks: nonEmpty(values['machineDisks']),
@@ -145,7 +144,7 @@ function machineFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   };
 }
 
-/** Labels, annotations and taints. Those of the node take the place of the generated labels. */
+/** Labels, annotations and taints. The node's labels replace the generated ones. */
 function nodeFields(project: Project, node: ProjectNode, values: PlainMap): readonly PlainMap[] {
   const { nodeLabels, nodeAnnotations, nodeTaints } = values;
   const labels = isRecord(nodeLabels) ? plainEntries(nodeLabels) : undefined;
@@ -154,13 +153,13 @@ function nodeFields(project: Project, node: ProjectNode, values: PlainMap): read
   if (labels === undefined && annotations === undefined && taints === undefined) return [];
   if (!hasKubernetesDocuments(parseContract(project.talos)))
     return [{ machine: without({ nodeLabels: labels, nodeAnnotations: annotations, nodeTaints: taints }) }];
-  // A second look at the labels finds it gone.
+  // Delete the balancer label only on the first pass; it is already gone when templated labels are applied.
   const isGone = values === node.values && labels !== undefined && node.isControlPlane && !(BALANCER_LABEL in labels);
   const own = isGone ? { ...labels, [BALANCER_LABEL]: { $patch: 'delete' } } : labels;
   return [document('KubeNodeConfig', without({ labels: own, annotations, taints }))];
 }
 
-/** Talos gives it to control planes. */
+/** Talos adds this label to control planes. */
 export const BALANCER_LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
 function clusterFragment(project: Project, node: ProjectNode, bundle: SecretsBundle): PlainMap {
@@ -191,7 +190,7 @@ function legacyNetwork(node: ProjectNode): PlainMap | undefined {
   return Object.keys(network).length === 0 ? undefined : network;
 }
 
-/** Before the UKI's command line counted, talhelper repeated the schematic's arguments in the config (its issue 1341). */
+/** Before Talos used the UKI command line, talhelper copied the schematic's arguments into the config (talhelper issue 1341). */
 export function repeatedKernelArgs(node: ProjectNode): readonly string[] | undefined {
   const args = textList(valueAt(node.values['schematic'], 'customization', 'extraKernelArgs'));
   return args.length === 0 || valueAt(node.values['machineSpec'], 'useUKI') === true ? undefined : args;
@@ -209,7 +208,7 @@ function plainEntries(map: PlainMap): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(textMap(map)).filter(([, text]) => !isTemplate(text)));
 }
 
-/** talhelper sets these maps anew: what Talos' generator had put there is gone (the label that keeps control planes off balancers). */
+/** talhelper overwrites these maps, which drops generated entries such as the label that keeps control planes off load balancers. */
 const REPLACED = ['nodeLabels', 'nodeAnnotations', 'nodeTaints'];
 
 function withoutReplaced(documents: readonly Document[], node: ProjectNode): readonly Document[] {
@@ -256,7 +255,7 @@ function templatedLabels(project: Project, node: ProjectNode, documents: readonl
   return nodeFields(project, node, values);
 }
 
-/** From 1.14 on the generated CNI document goes as soon as the project says anything of the CNI. */
+/** Since 1.14, the generated CNI document is removed if the project has any `cniConfig`. */
 function withoutCni(project: Project, documents: readonly Document[]): readonly Document[] {
   const { cniConfig } = project.values;
   if (!isRecord(cniConfig) || !hasKubernetesDocuments(parseContract(project.talos))) return documents;
@@ -336,7 +335,7 @@ function withPatches(documents: readonly Document[], patches: readonly PatchSour
   }
 }
 
-/** Talos counts the patches; a person looks for the file, or the place in talconfig.yaml. */
+/** Replaces the patch number in a Talos error with the patch's file or its path in talconfig.yaml. */
 function withPlace(reason: unknown, patches: readonly PatchSource[]): unknown {
   const [counted, number] = (reason instanceof IchorError && /^patch (\d+)/.exec(reason.message)) || [];
   const place = patches[Number(number) - 1]?.place;
@@ -350,7 +349,7 @@ function templated(patch: PatchSource, legacy: PlainMap): string {
   return isTemplate(patch.text) ? renderGoTemplate(patch.text, legacy, patch.place) : patch.text;
 }
 
-/** JSON is YAML that nothing can misread. */
+/** Uses JSON, which is an unambiguous subset of YAML. */
 export function patchText(fragment: PlainMap): string {
   return JSON.stringify(fragment, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value));
 }
