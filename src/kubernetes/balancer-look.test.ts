@@ -32,13 +32,13 @@ test.each([
     'a backend is none',
     [ONE, TWO, THREE, '10.0.4.111'],
     [],
-    ['it also leads to a server named 10.0.4.111, which is no control plane of the file'],
+    ['it also leads to a server named 10.0.4.111, which is not a control plane in the file'],
   ],
   [
     'a backend is down',
     [ONE, TWO, THREE],
     [THREE],
-    ['8 of 24 connections through it end without an API server: a backend is none, or is down'],
+    ['8 of 24 connections through it end without an API server: a backend is down, or is not an API server'],
   ],
   [
     'every connection reaches the same',

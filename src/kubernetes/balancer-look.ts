@@ -1,4 +1,4 @@
-/** Finds the backends of a load balancer by connections through it: control planes that it never uses, and backends that are no control plane. */
+/** Discovers a load balancer's backends by connecting through it. Finds unused control planes, and backends that are not control planes. */
 import { plural } from '../base/plural.ts';
 import type { LookAtServer } from './server-look.ts';
 
@@ -10,22 +10,22 @@ export interface BalancerOrder {
 
 export interface BalancerLook {
   readonly connections: number;
-  /** Of them, how many ended without an API server. */
+  /** The number of connections that reached no API server. */
   readonly unanswered: number;
-  /** Control planes that it uses. */
+  /** Control planes reached through the balancer. */
   readonly reached: readonly string[];
-  /** Control planes that answer directly, and never through it. */
+  /** Control planes that answer directly, but never through the balancer. */
   readonly left: readonly string[];
-  /** Servers behind it that are no control plane of the file, by the names in their certificate. */
+  /** Backends that are not control planes in the cluster file, described by their certificate names. */
   readonly strangers: readonly string[];
 }
 
 const API_SERVER_PORT = 6443;
-/** With three backends that are chosen by chance, one is missed once in 6,000 looks. */
+/** With three randomly chosen backends, about one check in 6,000 misses one. */
 const ROUNDS = 4;
 const SHOWN_NAMES = 3;
 
-/** Undefined where nothing answers, or the balancer ends TLS itself: then its backends are unknown. */
+/** Undefined if nothing answers or the balancer terminates TLS, since the backends are then unknown. */
 export async function lookAtBalancer(
   { endpoint, controlPlanes, look }: BalancerOrder,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ export async function lookAtBalancer(
   if (names.size === 0) return undefined;
   const seen = [];
   for (let round = 0; round < ROUNDS; round += 1) {
-    // Together: a balancer that counts connections chooses another backend for each, and a silent one holds up a round only once.
+    // Connect in parallel: a least-connections balancer then picks different backends, and a dead backend delays a round only once.
     const ofRound = [...controlPlanes, ...controlPlanes].map(() => look(endpoint.host, endpoint.port, signal));
     seen.push(...(await Promise.all(ofRound)));
     signal.throwIfAborted();
@@ -58,7 +58,7 @@ export async function lookAtBalancer(
   };
 }
 
-/** The names that all API servers have say nothing. */
+/** Describes an unknown backend, omitting the names that every API server has. */
 function strangerText(
   { names, isOurs }: { readonly names: readonly string[]; readonly isOurs: boolean },
   endpoint: string,
@@ -87,11 +87,11 @@ export function balancerProblems({
             ? `all ${connections} connections through it reach ${reached[0]}, and none ${left.join(' or ')}: either it does not know them, or it chooses by the client's address`
             : `it never reaches ${left.join(' and ')}, which ${plural(left.length, 'does', 'do')} answer`,
         ]),
-    ...strangers.map((names) => `it also leads to ${names}, which is no control plane of the file`),
+    ...strangers.map((names) => `it also leads to ${names}, which is not a control plane in the file`),
     ...(unanswered === 0
       ? []
       : [
-          `${unanswered} of ${connections} connections through it end without an API server: a backend is none, or is down`,
+          `${unanswered} of ${connections} connections through it end without an API server: a backend is down, or is not an API server`,
         ]),
   ];
 }

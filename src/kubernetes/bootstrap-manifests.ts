@@ -1,7 +1,6 @@
 /**
- * Talos' own manifests (flannel, kube-proxy, CoreDNS, inline ones) and the objects that a cluster has of them. Talos makes an object once and never changes
- * it: another version of it comes only by this. What somebody else owns, or has edited where the manifest says otherwise, is told and left alone; no object
- * is removed.
+ * Syncs the objects of Talos' own manifests (flannel, kube-proxy, CoreDNS, inline ones), which Talos creates once and never updates. Objects
+ * with another owner or a conflicting edit are reported and left alone. Nothing is removed.
  */
 import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
 import { Kinds } from './addons/kinds.ts';
@@ -14,20 +13,23 @@ import type { ApplyAnswer, KubernetesCallOptions, LiveObject, Manifest, ObjectAd
 export interface ManifestLook {
   /** `DaemonSet kube-system/kube-proxy` */
   readonly object: string;
-  /** `behind`: the manifest has another value. `absent`: somebody has removed it. */
+  /** `behind`: the object differs from its manifest. `absent`: somebody has removed the object. */
   readonly state: 'same' | 'behind' | 'foreign' | 'edited' | 'absent';
-  /** Of `foreign` and `edited`: whose it is, or who has changed what. */
+  /** The owner of a `foreign` object, or who changed what in an `edited` one. */
   readonly why?: string;
-  /** Of a workload: the image of its first container, now and by the manifest. */
+  /** A workload's first container image: the live one, and the manifest's. */
   readonly image?: string;
   readonly wantedImage?: string;
-  /** Talos up to 1.12 has created it without server-side apply: until its fields are taken over, none can be dropped, and `same` is not sure. */
+  /**
+   * Talos up to 1.12 created the object without server-side apply. Until its fields are taken over, none can be dropped and `same` is
+   * unreliable.
+   */
   readonly isCreated?: true;
-  /** Why it is not ready. */
+  /** Why the object is not ready. */
   readonly unready?: string;
 }
 
-/** Talos itself, and talosctl in its name. */
+/** The field managers of Talos and talosctl. */
 const TALOS: ReadonlySet<string> = new Set(['talos', 'talosctl']);
 
 export function lookAtManifests(
@@ -41,7 +43,7 @@ export function lookAtManifests(
   );
 }
 
-/** Brings those that are behind up to their manifests; returns their names. */
+/** Updates outdated objects from their manifests, and returns their names. */
 export async function syncManifests(
   server: ObjectServer,
   manifests: readonly Manifest[],
@@ -68,7 +70,7 @@ export interface MissingObject {
   readonly manifest: string;
 }
 
-/** The objects of these manifests, by id, that the cluster does not have. It only reads. */
+/** Lists the manifest objects that the cluster lacks. `manifests` is keyed by manifest id. Read-only. */
 export async function findMissing(
   server: ObjectServer,
   manifests: ReadonlyMap<string, readonly Manifest[]>,
@@ -100,7 +102,7 @@ export async function restoreObjects(
   }
 }
 
-/** Tokens of kubelets go with a rotation. */
+/** Skips kubelet bootstrap tokens, which a rotation replaces. */
 function isKept(manifest: Manifest): boolean {
   return manifest.kind !== 'Secret' || manifest['type'] !== 'bootstrap.kubernetes.io/token';
 }
@@ -120,7 +122,7 @@ function isCreation(entry: Fields): boolean {
   return entry['manager'] === 'talos' && entry['operation'] === 'Update' && entry['subresource'] === undefined;
 }
 
-/** As kubectl does when it changes from client-side to server-side apply. No value changes by this. */
+/** Migrates field ownership to server-side apply, as kubectl does. No value changes. */
 async function takeOverFields(
   server: ObjectServer,
   { place, live }: Change,
@@ -162,7 +164,7 @@ async function compare(
   const images = { ...named('image', imageOf(live)), ...named('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
-  // A person marks an object before Helm or Argo CD adopts it. Marks that a rendered chart has brought into Talos' manifest say nothing.
+  // Users mark an object before Helm or Argo CD adopts it, so trust the mark unless a rendered chart put it into Talos' manifest.
   const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
   const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
   if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
@@ -184,7 +186,7 @@ function named<K extends string>(key: K, value: string | undefined): { readonly 
   return result;
 }
 
-/** Talos marks what it has made; without the mark it would no longer count as Talos'. */
+/** Adds the inventory annotation, without which the object would no longer count as owned by Talos. */
 function ownedAs(mark: string | undefined, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
   const annotations = { ...manifest.metadata.annotations, ...(mark === undefined ? {} : { [OWNING_INVENTORY]: mark }) };
   const { namespace: _, annotations: __, ...rest } = manifest.metadata;
@@ -221,7 +223,7 @@ async function editsOf(
   return `${managers} has changed ${foreign.map(({ field }) => field).join(', ')}`;
 }
 
-/** Bookkeeping of the server aside. */
+/** Compares two objects, ignoring server-managed fields. */
 function isSame(live: LiveObject, applied: LiveObject): boolean {
   return contentOf(live) === contentOf(applied);
 }

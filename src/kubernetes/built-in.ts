@@ -1,6 +1,6 @@
 /** API groups that every Kubernetes has. */
 
-/** `apps/v1` and `rbac.authorization.k8s.io/v1` are; `gateway.networking.k8s.io` is not: it comes with its own definitions. */
+/** True for `apps/v1` and `rbac.authorization.k8s.io/v1`. False for `gateway.networking.k8s.io`, which comes from CRDs. */
 export function isBuiltIn(apiVersion: string): boolean {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
   return !group.includes('.') || BUILT_IN_GROUPS.has(group);

@@ -1,8 +1,8 @@
-/** Changes an object whose controllers write to it all the time: where one of them was faster, it is read and changed again. */
+/** Updates an object that controllers also write to, retrying on conflicts. */
 import { IchorError } from '../base/errors.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
 
-/** For a merge patch: null takes a key away. */
+/** A merge patch: null removes a key. */
 export interface ObjectChange {
   readonly annotations: Readonly<Record<string, string | null>>;
   readonly spec?: Readonly<Record<string, unknown>>;
@@ -10,7 +10,7 @@ export interface ObjectChange {
 
 const ATTEMPTS = 8;
 
-/** False when nothing was changed: there is no such object, or `changeOf` wants it as it is. */
+/** Returns false if the object does not exist or `changeOf` returns no change. */
 export async function changeObject(
   server: ObjectServer,
   place: ObjectAddress,

@@ -1,6 +1,6 @@
 /**
- * Notes in the cluster that somebody has asked for Talos' manifests to be brought up to date. Once the nodes have their new configs, nothing else
- * would tell a later run that the objects are still the old ones.
+ * Records in the cluster that a sync of Talos' manifests is pending. Once the nodes have their new configs, a later run could not otherwise
+ * know that the objects are outdated.
  */
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from './records.ts';

@@ -1,4 +1,4 @@
-/** Everything that can go wrong with a call to a Kubernetes API, translated once into Ichor's codes. */
+/** Translates Kubernetes API failures into Ichor's error codes. */
 import { IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 import type { KubernetesReply } from './transport.ts';
@@ -20,7 +20,7 @@ export function kubernetesErrorFrom(reason: unknown, call: KubernetesCall): Icho
   });
 }
 
-/** For every answer that is no success. The API server's own words are in a Status object's `message`. */
+/** Builds the error for an unsuccessful reply, using the `message` of its Status object. */
 export function errorOfReply(reply: KubernetesReply, call: KubernetesCall): IchorError {
   const { code, hint } = ofStatus(reply.status);
   return new IchorError(
@@ -57,7 +57,7 @@ function classify(reason: unknown, signal: AbortSignal): Verdict {
 
 function ofNodeCode(code: string): Omit<Verdict, 'why'> {
   switch (code) {
-    // Our verdict about the server: another cluster's API answers, or the clocks are apart.
+    // The client rejected the server's certificate: another cluster answers, or the clocks differ.
     case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
     case 'UNABLE_TO_GET_ISSUER_CERT':
     case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
@@ -78,7 +78,7 @@ function ofNodeCode(code: string): Omit<Verdict, 'why'> {
 }
 
 function ofStatus(status: number): { readonly code: IchorErrorCode; readonly hint?: string } {
-  // The API server takes any client certificate into the handshake and answers 401 to a foreign one.
+  // The API server completes the handshake with any client certificate, then answers 401 to a foreign one.
   if (status === 401 || status === 403)
     return {
       code: 'permission-denied',
@@ -87,7 +87,7 @@ function ofStatus(status: number): { readonly code: IchorErrorCode; readonly hin
   if (status === 404) return { code: 'not-found' };
   // The object was created or changed since it was read.
   if (status === 409) return { code: 'world-moved' };
-  // 429 and 5xx: the server is there but not (yet) able, as while etcd has no leader.
+  // 429 and 5xx mean that the server is temporarily unavailable, for example while etcd has no leader.
   return { code: status === 429 || status >= 500 ? 'unreachable' : 'failed' };
 }
 
@@ -97,7 +97,7 @@ function statusMessage(body: string): string {
     if (typeof value === 'object' && value !== null && 'message' in value && typeof value.message === 'string')
       return value.message;
   } catch {
-    // Plain text, as `/readyz` and proxies answer.
+    // The body is plain text, as from `/readyz` or a proxy.
   }
   const failing = body.split('\n').filter((line) => line.startsWith('[-]'));
   return (failing.length > 0 ? failing.join('; ') : body).slice(0, 300).trim() || '(no text)';

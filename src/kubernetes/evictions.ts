@@ -1,6 +1,6 @@
 /**
- * The eviction subresource of a pod (kubernetes/kubernetes pkg/registry/core/pod/storage/eviction.go): the server deletes the pod when its
- * PodDisruptionBudget allows that, and says what is in the way when not.
+ * The pod eviction subresource (kubernetes/kubernetes pkg/registry/core/pod/storage/eviction.go). The server deletes the pod if its
+ * PodDisruptionBudget allows, and otherwise gives the reason.
  */
 import { map, number, objects, parse, text } from './objects.ts';
 import type { EvictedPod, EvictionAnswer } from './port.ts';

@@ -1,4 +1,4 @@
-/** One call to an API server with its deadline and its retries, and a list in pages. */
+/** API server requests with timeouts and retries, and paginated lists. */
 import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline } from '../base/system.ts';
 import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
 import { map, objects, parse, text } from './objects.ts';
@@ -12,12 +12,12 @@ export type Exchange = <T>(
 ) => Promise<T>;
 
 const DEFAULT_TIMEOUT_MS = 5_000;
-/** The server has done nothing when it answers so with `Retry-After`, so a write can be sent again too. */
+/** With `Retry-After`, these statuses mean that the request had no effect, so even a write can be retried. */
 const TRY_LATER = [429, 503];
-/** The pauses of one call may add up to so many of its timeouts. Then another server, or a later look, is the better choice. */
+/** Caps a call's total retry delay, as a multiple of its timeout. Beyond that, another server or a later poll is the better choice. */
 const PAUSES_PER_TIMEOUT = 2;
 const LEAST_PAUSE_MS = 1_000;
-/** As kubectl. */
+/** The same page size as kubectl. */
 const PAGE_SIZE = 500;
 
 export function createExchange(clock: Clock, server: string, transport: KubernetesTransport): Exchange {
@@ -78,18 +78,18 @@ function withSilenceLimit(
   };
 }
 
-/** Errors name a list without its page. */
+/** The paging parameters, which error messages omit. */
 const PAGING = /[?&]limit=\d+(&continue=.*)?$/;
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface WholeList {
-  /** Of the items, which do not say it themselves. */
+  /** The items' kind, which the items themselves omit. */
   readonly kind: string;
   readonly items: readonly Fields[];
 }
 
-/** All pages show the same moment. When that moment has expired meanwhile (410), the list is read in one piece, as client-go does. */
+/** Reads all pages of one snapshot. If the snapshot expires (410), reads the list again without paging, as client-go does. */
 export async function readList(exchange: Exchange, path: string, options?: KubernetesCallOptions): Promise<WholeList> {
   const get = (query: string, statuses: readonly number[]): Promise<Fields | undefined> =>
     exchange(

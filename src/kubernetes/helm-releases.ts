@@ -8,7 +8,7 @@ import type { KubernetesCallOptions, LiveObject, Manifest, ObjectPlace, ObjectSe
 /** One revision of a release. Its values and manifest may hold secrets. */
 export interface HelmRelease {
   readonly name: string;
-  /** The namespace of its objects. Flux may keep `secret` in another one. */
+  /** The namespace of the release's objects. Flux may keep `secret` in another one. */
   readonly namespace: string;
   readonly revision: number;
   /** `deployed`, `failed`, `pending-upgrade` … */

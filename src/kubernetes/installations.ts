@@ -1,4 +1,4 @@
-/** Lists what is installed in a cluster, at the level at which somebody installed it: what GitOps or an operator has made is left out. */
+/** Lists a cluster's top-level installations, leaving out objects created by GitOps or an operator. */
 import { optional } from '../base/record.ts';
 import { ownerOf, type Owner } from './addons/owner.ts';
 import { map, objects, text } from './objects.ts';

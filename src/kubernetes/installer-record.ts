@@ -1,4 +1,4 @@
-/** Talos does not report which installer has written its system. For a custom installer, an annotation of the Node remembers it. */
+/** Records a custom installer in a Node annotation, since Talos does not report which installer wrote its system. */
 import * as z from 'zod';
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
@@ -9,14 +9,14 @@ export interface InstallerRecord {
   /** The record is void for a node that runs another version, or that was installed again. */
   readonly talos: string;
   readonly machineId?: string | undefined;
-  /** The boot in which the image was written. It is removed when a run has seen the node boot an upgrade since. */
+  /** The boot in which the image was written. Removed once a run has seen the node boot the upgrade. */
   readonly writtenIn?: string | undefined;
 }
 
 const text = z.string().optional();
 const record = z.object({ image: text, talos: z.string(), machineId: text, writtenIn: text });
 
-/** Undefined also for an annotation that somebody has damaged. */
+/** Undefined if the annotation is missing or malformed. */
 export function installerRecordOf(annotations: Readonly<Record<string, string>>): InstallerRecord | undefined {
   const written = annotations[RECORDS.installer.name];
   try {

@@ -1,7 +1,7 @@
 /**
- * A lock that several computers share: a Lease in the cluster, renewed as long as it is held. Like client-go, it does not rely on two clocks agreeing: a
- * Lease has run out when this process has seen no renewal for as long as it lasts. Somebody who was asleep for that long may still believe to hold
- * it, so take it again right before each thing that it protects.
+ * A lock shared between computers: a Lease in the cluster, renewed while held. Like client-go, it does not rely on synchronised clocks: a
+ * Lease expires once this process has seen no renewal for its whole duration. A suspended process may wrongly believe that it still holds the
+ * lock, so take it again right before each protected action.
  */
 import { messageOf } from '../base/errors.ts';
 import { monotonic, type Clock } from '../base/system.ts';
@@ -13,7 +13,7 @@ export interface LeaseLockParts {
   /** An API server that answers; undefined while none is known. */
   readonly session: () => LeaseServer | undefined;
   readonly place: ObjectPlace;
-  /** Says to people who it is, and is no one else's: with the host, the process and the run. */
+  /** A unique, readable identity that names the host, the process and the run. */
   readonly holder: string;
   readonly durationMs?: number;
   /** Whether another holder is known to be gone: its Lease is then taken over at once. */
@@ -22,7 +22,7 @@ export interface LeaseLockParts {
 
 export type LeaseAttempt =
   | { readonly kind: 'held' }
-  /** Another run has it. `isAlive`: it was seen to be renewed; else it is free in `freeInMs`, unless it is renewed before. */
+  /** Another run holds the Lease. `isAlive`: a renewal was observed. Without another renewal it is free in `freeInMs`. */
   | { readonly kind: 'taken'; readonly holder: string; readonly isAlive: boolean; readonly freeInMs: number }
   | { readonly kind: 'unread'; readonly why: string };
 
@@ -31,9 +31,9 @@ const DURATION_MS = 30_000;
 export class LeaseLock {
   readonly #parts: LeaseLockParts;
   readonly #durationMs: number;
-  /** One call after the other: a renewal must not collide with an attempt of the same process. */
+  /** Serialises calls, so that a renewal cannot collide with an attempt of the same process. */
   #last: Promise<unknown> = Promise.resolve();
-  /** It may be held: an answer can be lost. */
+  /** True once a write was sent: the Lease may be held even if the reply was lost. */
   #hasWritten = false;
   #foreign: { readonly lease: Lease; readonly firstSeenAt: number; readonly isAlive: boolean } | undefined;
   #cancelRenewal: (() => void) | undefined;
@@ -59,7 +59,7 @@ export class LeaseLock {
     [this.#overrides, this.#latest] = [true, undefined];
   }
 
-  /** Asks the server each time, also when it is held already. Does not wait; rejects only when stopped. */
+  /** Tries to take the Lease, asking the server even if it is already held. Does not wait; rejects only when aborted. */
   take(signal: AbortSignal): Promise<LeaseAttempt> {
     return this.#inTurn(async () => {
       const attempt = await this.#attempt(signal);
@@ -68,11 +68,11 @@ export class LeaseLock {
     });
   }
 
-  /** Removes it. Where no server answers it runs out by itself. */
+  /** Deletes the Lease. If no server answers, it expires by itself. */
   release(): Promise<void> {
     this.#stopRenewing();
     return this.#inTurn(async () => {
-      // An attempt that was under way has started the renewals again.
+      // An attempt in flight may have restarted the renewals.
       this.#stopRenewing();
       [this.#overrides, this.#latest] = [false, undefined];
       if (!this.#hasWritten) return;
@@ -129,7 +129,7 @@ export class LeaseLock {
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };
     const { firstSeenAt, isAlive } = this.#foreign ?? { firstSeenAt: now, isAlive: false };
-    // A long Lease that has expired by its own dates is watched only long enough to see a holder with a wrong clock renew it.
+    // If a long Lease has expired by its own timestamps, watch it only briefly, in case a holder with a wrong clock still renews it.
     const hasExpired = lease.renewedAt + lease.durationMs < this.#parts.clock.now();
     const freeInMs = firstSeenAt + Math.min(lease.durationMs, hasExpired ? this.#durationMs : Infinity) - now;
     return freeInMs <= 0 ? undefined : { kind: 'taken', holder: lease.holder, isAlive, freeInMs };
@@ -148,7 +148,7 @@ export class LeaseLock {
     };
   }
 
-  /** A control plane that reboots takes its API server along, so it is tried several times while the Lease lasts. */
+  /** Renews five times per Lease duration, since a renewal can fail while a control plane reboots. */
   #renewLater(): void {
     this.#cancelRenewal?.();
     this.#cancelRenewal = this.#parts.clock.setTimer(this.#durationMs / 5, () => {

@@ -1,7 +1,4 @@
-/**
- * Leases (coordination.k8s.io/v1): the only objects that Ichor writes. Each write is for the version that was read, so that no other write
- * is lost.
- */
+/** Calls for Leases (coordination.k8s.io/v1). Each write is conditional on the version that was read, so no other write is lost. */
 import type { IchorErrorCode } from '../base/errors.ts';
 import { unless } from './errors.ts';
 import { map, number, parse, text } from './objects.ts';
@@ -63,7 +60,7 @@ export function leaseOf(lease: Readonly<Record<string, unknown>>): Lease {
   };
 }
 
-/** With `before` the server accepts it only when nobody else has written it since. */
+/** With `before`, the server accepts the write only if the Lease is unchanged. */
 function leaseBody({ namespace, name }: ObjectPlace, terms: LeaseTerms, before?: Lease): string {
   return JSON.stringify({
     apiVersion: 'coordination.k8s.io/v1',
@@ -79,7 +76,7 @@ function leaseBody({ namespace, name }: ObjectPlace, terms: LeaseTerms, before?:
   });
 }
 
-/** Kubernetes takes this kind of time with six digits only. */
+/** Kubernetes' MicroTime requires exactly six fractional digits. */
 function microTime(ms: number): string {
   return new Date(ms).toISOString().replace('Z', '000Z');
 }

@@ -1,6 +1,6 @@
 /**
- * That a node changes its address is written to its Node before it does: afterwards nothing else shows that pods on the host's network still go by the old
- * one, and that the node has to reboot.
+ * Records an address change on the Node before it happens. Afterwards nothing else shows that host-network pods still use the old address, and
+ * that the node must reboot.
  */
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
@@ -9,19 +9,19 @@ const MOVES_FROM = RECORDS.movesFrom.name;
 
 export interface FormerPlace {
   readonly address: string;
-  /** Of the boot in which the address was changed. */
+  /** The id of the boot in which the address was changed. */
   readonly bootId: string;
 }
 
 const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
-/** Undefined when nothing is written there, or nothing that Ichor writes. */
+/** Undefined if the annotation is missing or malformed. */
 export function formerPlaceOf(annotations: Readonly<Record<string, string>>): FormerPlace | undefined {
   const [address, bootId, ...more] = (annotations[MOVES_FROM] ?? '').split(' ');
   return address === undefined || bootId === undefined || more.length > 0 ? undefined : { address, bootId };
 }
 
-/** Undefined takes the note away. */
+/** An undefined `place` removes the annotation. */
 export async function noteFormerPlace(
   objects: ObjectServer,
   name: string,

@@ -1,4 +1,4 @@
-/** Objects of any kind: discovery, server-side apply, patches and deletes, as kube-apiserver takes them. */
+/** API calls for objects of any kind: discovery, server-side apply, patch and delete. */
 import { IchorError } from '../base/errors.ts';
 import { unless } from './errors.ts';
 import { readList, type Exchange } from './exchange.ts';
@@ -133,7 +133,7 @@ function parseApiVersions(body: string): readonly string[] {
 function parseKinds(body: string): readonly ObjectKind[] {
   return objects(parse(body)['resources']).flatMap((resource) => {
     const [plural = '', kind = ''] = [text(resource, 'name'), text(resource, 'kind')];
-    // `deployments/scale` is a part of an object.
+    // Skip subresources such as `deployments/scale`.
     return plural.includes('/') ? [] : [{ kind, plural, isNamespaced: resource['namespaced'] === true }];
   });
 }

@@ -1,4 +1,4 @@
-/** From the JSON of Kubernetes objects to the port's types. Fields that are missing get the meaning that Kubernetes gives them. */
+/** Converts the JSON of Kubernetes objects to the port's types. Missing fields get Kubernetes' defaults. */
 import { isRecord, optional } from '../base/record.ts';
 import { IchorError } from '../base/errors.ts';
 import type {
@@ -26,7 +26,8 @@ export function parseVersion(body: string): string {
 /** Milliseconds since the epoch. */
 export function parseCreation(body: string): number {
   const created = Date.parse(text(map(parse(body), 'metadata'), 'creationTimestamp') ?? '');
-  if (Number.isNaN(created)) throw new IchorError('failed', 'the Kubernetes API did not say when the object was made');
+  if (Number.isNaN(created))
+    throw new IchorError('failed', 'the Kubernetes API did not say when the object was created');
   return created;
 }
 
@@ -60,7 +61,7 @@ export function nodeOf(object: Json): KubernetesNode {
   };
 }
 
-/** Several may hold the same field when they agreed on its value: the latest counts. */
+/** Managers that set the same value share a field. The latest one counts as its writer. */
 function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWriter>> {
   const timeOf = (entry: Json): number => Date.parse(text(entry, 'time') ?? '') || 0;
   const sorted = entries.toSorted((one, other) => timeOf(one) - timeOf(other));
@@ -129,7 +130,7 @@ export function parseConfigMap(body: string): ConfigMap {
 export function eventOf(object: Json): KubernetesEvent {
   const about = map(object, 'involvedObject');
   const series = map(object, 'series');
-  // `source.host` by recorders of the old kind, which the kubelet's is; `reportingInstance` by the others.
+  // Legacy event recorders, such as the kubelet's, set `source.host`; newer ones set `reportingInstance`.
   const nodeName = text(map(object, 'source'), 'host') ?? text(object, 'reportingInstance');
   return {
     reason: text(object, 'reason') ?? '',
@@ -182,7 +183,7 @@ function conditionsOf(status: Json): readonly KubernetesCondition[] {
 export function parse(body: string): Json {
   const value: unknown = JSON.parse(body);
   if (isRecord(value)) return value;
-  throw new IchorError('failed', 'the Kubernetes API answered with something that is no object');
+  throw new IchorError('failed', 'the Kubernetes API answered with something that is not an object');
 }
 
 export function map(object: Json, key: string): Json {

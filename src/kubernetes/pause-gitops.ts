@@ -1,6 +1,6 @@
 /**
- * Keeps Argo CD and Flux from putting a budget back while it is out. The object that manages the budget is paused, then the one that manages that object, up to the top:
- * each of them would undo the pause below it. An annotation, written in the same call, keeps what was there. Any later run can take it back.
+ * Keeps Argo CD and Flux from restoring a suspended budget. Pauses the budget's manager and every manager above it, since each would undo the
+ * pause below. The same call saves the old setting in an annotation, so any later run can resume them.
  */
 import { isRecord } from '../base/record.ts';
 import { ownerOf } from './addons/owner.ts';
@@ -16,13 +16,13 @@ interface Level {
   readonly kind: string;
   readonly apiVersion: string;
   readonly plural: string;
-  /** Where in `spec` it is told whether it syncs. */
+  /** The path in `spec` of the field that controls syncing. */
   readonly path: readonly [string] | readonly [string, string];
   /** The value of the field while it is paused; null: the field is absent. */
   readonly paused: unknown;
 }
 
-/** In the order in which they are resumed: those above come last. */
+/** Listed in resume order, parents last. */
 const LEVELS: readonly Level[] = [
   {
     kind: 'HelmRelease',
@@ -45,7 +45,7 @@ const LEVELS: readonly Level[] = [
     path: ['syncPolicy', 'automated'],
     paused: null,
   },
-  // It goes on making Applications, and leaves those alone that there are.
+  // `create-only` still creates Applications, but leaves existing ones alone.
   {
     kind: 'ApplicationSet',
     apiVersion: 'argoproj.io/v1alpha1',
@@ -60,7 +60,7 @@ interface Manager {
   readonly object: LiveObject;
 }
 
-/** Returns those that this call has paused: `Application argocd/apps`. */
+/** Returns the objects that this call paused, such as `Application argocd/apps`. */
 export async function pauseGitOps(
   objects: ObjectServer,
   managed: LiveObject,
@@ -69,7 +69,7 @@ export async function pauseGitOps(
 ): Promise<readonly string[]> {
   const managers = await managersOf(objects, managed, options);
   const paused: string[] = [];
-  // From the top: nobody is left who would undo the next one.
+  // Pause from the top down, so that no parent can undo a pause.
   for (const { level, object: found } of managers.toReversed()) {
     const pause = (object: LiveObject): ObjectChange | undefined => {
       if (annotationOf(object) !== undefined || isPaused(level, valueOf(level, object))) return undefined;
@@ -82,7 +82,7 @@ export async function pauseGitOps(
   return paused;
 }
 
-/** What somebody has changed meanwhile stays as it is. */
+/** Resumes all paused objects, keeping any setting that was changed in the meantime. */
 export async function resumeGitOps(objects: ObjectServer, options: KubernetesCallOptions): Promise<void> {
   const annotations = { [PAUSED]: null, [PAUSED_BY]: null };
   for (const { level, object: found } of await pausedObjects(objects, options)) {
@@ -100,7 +100,7 @@ export async function resumeGitOps(objects: ObjectServer, options: KubernetesCal
 export interface PausedGitOps {
   /** `Application argocd/apps` */
   readonly object: string;
-  /** The run that has done it. */
+  /** The run that paused the object. */
   readonly by: string;
 }
 
@@ -121,7 +121,7 @@ async function pausedObjects(objects: ObjectServer, options: KubernetesCallOptio
   );
 }
 
-/** From the one that manages the object to the one at the top; one that manages itself counts once. */
+/** The object's chain of managers, nearest first. A self-managing one appears once. */
 async function managersOf(
   objects: ObjectServer,
   managed: LiveObject,
@@ -148,7 +148,7 @@ async function managerOf(
   if (owner.kind === 'flux') return find(objects, owner.by, owner.name, options);
   if (owner.kind !== 'argocd') return undefined;
   const level = LEVELS.find(({ kind }) => kind === 'Application');
-  // Outside of Argo CD's own namespace it is called NAMESPACE_NAME.
+  // An Application outside Argo CD's namespace is tracked as NAMESPACE_NAME.
   const object = (level === undefined ? [] : await objects.list(level, options)).find(({ metadata }) =>
     [metadata.name, `${metadata.namespace}_${metadata.name}`].includes(owner.application),
   );
@@ -183,7 +183,7 @@ function savedPart({ path: [field] }: Level, object: LiveObject): unknown {
   return map(object, 'spec')[field] ?? null;
 }
 
-/** For a merge patch: null takes away what was not there. */
+/** The saved value as a merge patch: null removes a field that was absent. */
 function restored({ path: [, inner] }: Level, saved: unknown): unknown {
   if (inner === undefined || !isRecord(saved)) return saved ?? null;
   return { [inner]: saved[inner] ?? null };

@@ -1,15 +1,15 @@
-/** The PersistentVolumes of a cluster, each with the name that its storage knows it by. */
+/** Lists a cluster's PersistentVolumes with their identifiers in the storage backend. */
 import { isPinned } from './drain/load.ts';
 import { map, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
 
 export interface PersistentVolume {
-  /** NAMESPACE/NAME, or the volume's own name where nothing has claimed it. */
+  /** The claim's NAMESPACE/NAME, or the volume's name if it is unclaimed. */
   readonly claim: string;
   /** The CSI driver, or the kind of an older source: `nfs`. */
   readonly driver: string;
   readonly handle: string;
-  /** Its data is on one node. */
+  /** True if the data is on a single node. */
   readonly isLocal: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The port to a cluster's Kubernetes API, as far as runs and health checks need it, in Ichor's own types. One
- * session speaks to one server; which control plane that is decides the caller, and it is never the VIP before that exists.
+ * The port to the Kubernetes API, in Ichor's own types, for runs and health checks. A session talks to one server. The caller picks the
+ * control plane, and never uses the VIP before it exists.
  */
 
 export const KUBERNETES_API_PORT = 6443;
@@ -38,7 +38,7 @@ export interface KubernetesSession {
   version(options?: KubernetesCallOptions): Promise<string>;
   /** Resolves when `/readyz` says ok; else fails with the checks that do not pass. */
   ready(options?: KubernetesCallOptions): Promise<void>;
-  /** When this cluster's data began, in milliseconds since the epoch: the first API server over a new etcd makes `kube-system`. */
+  /** The cluster's creation time in milliseconds since the epoch, taken from `kube-system`, which the first API server on a new etcd creates. */
   bornAt(options?: KubernetesCallOptions): Promise<number>;
   nodes(options?: KubernetesCallOptions): Promise<readonly KubernetesNode[]>;
   pods(query: ObjectQuery, options?: KubernetesCallOptions): Promise<readonly KubernetesPod[]>;
@@ -46,27 +46,24 @@ export interface KubernetesSession {
   daemonSets(query: ObjectQuery, options?: KubernetesCallOptions): Promise<readonly Workload[]>;
   runtimeClasses(options?: KubernetesCallOptions): Promise<readonly RuntimeClass[]>;
   storageClasses(options?: KubernetesCallOptions): Promise<readonly StorageClass[]>;
-  /** Resolves when the API server reaches the Node's kubelet, and that calls itself healthy. */
+  /** Resolves if the API server reaches the Node's kubelet and the kubelet reports healthy. */
   kubeletHealthy(node: string, options?: KubernetesCallOptions): Promise<void>;
   isAllowed(query: AccessQuery, options?: KubernetesCallOptions): Promise<boolean>;
   /** The output of the pod, read by its kubelet. */
   podLog(place: ObjectPlace, options?: KubernetesCallOptions): Promise<string>;
   /** Undefined when there is no ConfigMap of that name. */
   configMap(place: ObjectPlace, options?: KubernetesCallOptions): Promise<ConfigMap | undefined>;
-  /** Of all namespaces. A server forgets events after an hour, unless it was told otherwise. */
+  /** Lists events in all namespaces. By default the server drops events after an hour. */
   events(query: EventQuery, options?: KubernetesCallOptions): Promise<readonly KubernetesEvent[]>;
-  /** Undefined when there is none. */
+  /** Undefined if the Lease does not exist. */
   lease(place: ObjectPlace, options?: KubernetesCallOptions): Promise<Lease | undefined>;
-  /**
-   * Writes a Lease in place of `before`, or makes it where that is undefined. Undefined when it is not as it was read any more: somebody else
-   * was faster.
-   */
+  /** Replaces the Lease `before`, or creates one if `before` is undefined. Returns undefined on a write conflict. */
   writeLease(write: LeaseWrite, options?: KubernetesCallOptions): Promise<Lease | undefined>;
-  /** Removes it if it was not changed since it was read. */
+  /** Deletes the Lease unless it has changed since it was read. */
   deleteLease(place: ObjectPlace, lease: Lease, options?: KubernetesCallOptions): Promise<void>;
-  /** The nodes as Longhorn sees them; none where it is not installed. */
+  /** Longhorn's Node objects; empty if Longhorn is not installed. */
   longhornNodes(options?: KubernetesCallOptions): Promise<readonly LonghornNode[]>;
-  /** Objects of any kind, in the form in which Kubernetes has them. */
+  /** Access to raw objects of any kind. */
   readonly objects: ObjectServer;
   close(): void;
 }
@@ -89,19 +86,19 @@ export interface ObjectPlace {
   readonly name: string;
 }
 
-/** coordination.k8s.io/v1: who holds it, and for how long after each renewal. */
+/** The spec of a coordination.k8s.io/v1 Lease: its holder, and how long each renewal lasts. */
 export interface LeaseTerms {
   readonly holder: string;
   readonly durationMs: number;
-  /** By the clock of its holder, milliseconds since the epoch: not to be compared with another clock. */
+  /** Milliseconds since the epoch by the holder's clock. Do not compare with another clock. */
   readonly acquiredAt: number;
   readonly renewedAt: number;
-  /** How often it went from one holder to another. */
+  /** How often the Lease has changed holders. */
   readonly transitions: number;
 }
 
 export interface Lease extends LeaseTerms {
-  /** Another one after every write. */
+  /** Changes with every write. */
   readonly resourceVersion: string;
 }
 
@@ -112,7 +109,7 @@ export interface LeaseWrite {
 }
 
 export interface EventQuery {
-  /** Of the object that it happened to: `Node`. */
+  /** The kind of the involved object, such as `Node`. */
   readonly kind?: string;
   readonly reason?: string;
 }
@@ -132,9 +129,9 @@ export interface KubernetesNode {
   readonly kubeletVersion: string;
   /** `Talos (v1.13.9)` */
   readonly osImage?: string;
-  /** The boot of the machine in which the kubelet reported this. */
+  /** The machine's boot id when the kubelet reported this status. */
   readonly bootId?: string;
-  /** SMBIOS, as the kubelet reads it. */
+  /** The SMBIOS UUID, as read by the kubelet. */
   readonly systemUuid?: string;
   readonly machineId?: string;
   readonly conditions: readonly KubernetesCondition[];
@@ -191,11 +188,11 @@ export interface KubernetesEvent {
   readonly message: string;
   /** The object of the event. */
   readonly object: { readonly kind: string; readonly name: string };
-  /** The node whose kubelet tells it, where it says so. */
+  /** The node whose kubelet reported the event, if known. */
   readonly nodeName?: string;
-  /** How often, since the first time. */
+  /** How often the event has occurred. */
   readonly count: number;
-  /** RFC 3339, as the server wrote it; the last time. */
+  /** The last occurrence, in RFC 3339 as the server wrote it. */
   readonly at: string;
 }
 
@@ -215,11 +212,11 @@ export interface ObjectServer {
   /** The kinds that the server has under `apps/v1`; empty for a group or version that it does not know (yet). */
   kinds(apiVersion: string, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]>;
   get(place: ObjectAddress, options?: KubernetesCallOptions): Promise<LiveObject | undefined>;
-  /** Of one namespace or of all; empty for a kind that the server does not know. */
+  /** Lists objects in one or all namespaces. Empty for a kind that is not served. */
   list(of: ObjectSelection, options?: KubernetesCallOptions): Promise<readonly LiveObject[]>;
   /**
-   * Server-side apply (creates it where there is none): what `object` names belongs to the field manager from then on, and what that manager
-   * applied earlier and `object` does not name any more is taken away.
+   * Server-side apply; creates the object if needed. The field manager then owns the fields in `object`, and its earlier fields that `object`
+   * omits are removed.
    */
   apply(place: ObjectAddress, object: Manifest, how: ApplyHow, options?: KubernetesCallOptions): Promise<ApplyAnswer>;
   /** JSON patch (RFC 6902). */
@@ -228,33 +225,30 @@ export interface ObjectServer {
     operations: readonly PatchOperation[],
     options?: KubernetesCallOptions,
   ): Promise<LiveObject>;
-  /**
-   * JSON merge patch (RFC 7386): null takes a key away. With `metadata.resourceVersion` only what is as it was read is changed; else it fails
-   * with `world-moved`.
-   */
+  /** JSON merge patch (RFC 7386): null removes a key. With `metadata.resourceVersion`, fails with `world-moved` if the object has changed. */
   merge(
     place: ObjectAddress,
     part: Readonly<Record<string, unknown>>,
     options?: KubernetesCallOptions,
   ): Promise<LiveObject>;
-  /** In the background; one that is gone is no error. Another object of the same name stays. */
+  /** Deletes with background propagation. A missing object is not an error, and one with another uid is left alone. */
   remove(place: ObjectAddress, uid: string, options?: KubernetesCallOptions): Promise<void>;
-  /** Has a pod deleted with its own grace period, unless a PodDisruptionBudget forbids it. */
+  /** Evicts a pod with its own grace period, unless a PodDisruptionBudget forbids it. */
   evict(pod: EvictedPod, options?: KubernetesCallOptions): Promise<EvictionAnswer>;
 }
 
 export interface EvictedPod extends ObjectPlace {
-  /** Another pod of the same name stays. */
+  /** Guards against evicting a newer pod of the same name. */
   readonly uid: string;
 }
 
 export type EvictionAnswer =
-  /** It has its time to stop now. */
+  /** The pod's grace period has started. */
   | { readonly kind: 'accepted' }
   | { readonly kind: 'gone' }
-  /** Not now: `why` names the budget, where it is one. */
+  /** Retry later. `why` names the budget, if one is the cause. */
   | { readonly kind: 'held'; readonly why: string; readonly retryAfterMs?: number }
-  /** No waiting changes it: two budgets for one pod, an admission webhook. */
+  /** A permanent refusal, for example because of two budgets for one pod, or an admission webhook. */
   | { readonly kind: 'refused'; readonly why: string };
 
 export interface ObjectKind {
@@ -273,12 +267,12 @@ export interface ObjectSelection extends Omit<ObjectAddress, 'name'> {
 export interface ObjectAddress {
   readonly apiVersion: string;
   readonly plural: string;
-  /** Absent for what belongs to the whole cluster. */
+  /** Absent for cluster-scoped objects. */
   readonly namespace?: string;
   readonly name: string;
 }
 
-/** An object as a file has it. */
+/** An object as written in a manifest file. */
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
@@ -303,7 +297,7 @@ export interface ApplyHow {
   readonly manager: string;
   /** Takes fields from other managers. */
   readonly force: boolean;
-  /** The answer says what would become of it, and nothing is changed. */
+  /** Returns the result without storing it. */
   readonly dryRun?: boolean;
 }
 

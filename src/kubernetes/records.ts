@@ -7,7 +7,7 @@ interface ClusterRecord {
   /** The name of an object in `kube-system`, or the key of an annotation or label. */
   readonly name: string;
   readonly on: string;
-  /** A ConfigMap carries it as the annotation `ichor.dev/format`. An annotation whose format changes gets another key. */
+  /** The format version. A ConfigMap stores it in `ichor.dev/format`; an annotation gets a new key when its format changes. */
   readonly version: number;
   readonly holds: string;
   readonly removed: string;
@@ -178,7 +178,7 @@ export const RECORD_FIELDS = {
   baseline: 'ichor.dev/baseline',
 } as const;
 
-/** Of the Secrets of a shared store, which lie in a namespace of their own. */
+/** The type of a shared store's Secrets, which have their own namespace. */
 export const STORE_SECRET_TYPE = 'ichor.dev/store';
 
 export const RECORD_NAMESPACE = 'kube-system';
@@ -190,7 +190,7 @@ export function recordAddress({ name }: ClusterRecord, suffix = ''): ObjectAddre
 
 type RecordOptions = KubernetesCallOptions & { readonly suffix?: string };
 
-/** Of a record that is a ConfigMap. One without a version has the first. Throws for one of a newer Ichor. */
+/** Reads a ConfigMap record. A missing version means 1. Throws if a newer Ichor wrote a newer format. */
 export async function getRecord(
   objects: ObjectServer,
   record: ClusterRecord,
@@ -209,7 +209,7 @@ interface RecordContent {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** No other program owns a field of it. */
+/** Writes a ConfigMap record with force, since no other program owns its fields. */
 export async function putRecord(
   objects: ObjectServer,
   record: ClusterRecord,

@@ -1,10 +1,10 @@
-/** The second Node that a machine gets with another name: what people have written to the first one goes with it. */
+/** A renamed machine registers a new Node. This module carries the user's labels and taints over from the old one. */
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
 import { map, objects, text, texts } from './objects.ts';
 
 const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
-/** Takes the labels and taints of `from` over that `to` lacks, then deletes `from`. Rejects with `world-moved` when somebody writes to `to` meanwhile. */
+/** Copies the labels and taints that `to` lacks from `from`, then deletes `from`. Rejects with `world-moved` if `to` changes meanwhile. */
 export async function inheritNode(
   server: ObjectServer,
   from: string,
@@ -37,7 +37,7 @@ function missingLabels(former: LiveObject, present: LiveObject): Readonly<Record
   );
 }
 
-/** Those of the node's state (`node.kubernetes.io/unreachable`) come and go by themselves. */
+/** Skips condition taints such as `node.kubernetes.io/unreachable`, which Kubernetes manages. */
 function missingTaints(former: LiveObject, present: LiveObject): readonly unknown[] {
   const keys = new Set(taintsOf(present).map((taint) => text(taint, 'key')));
   const made = madeByTalos(former, 'taints');

@@ -1,19 +1,19 @@
-/** Finds which API server answers at an address, by its certificate: Talos makes another one for each control plane. */
+/** Identifies the API server at an address by its certificate, which Talos issues separately for each control plane. */
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import { withDeadline, type Clock } from '../base/system.ts';
 import type { Dialer } from '../base/world.ts';
 
 export interface ServerLook {
-  /** SHA-256 of its certificate. */
+  /** The SHA-256 of the server's certificate. */
   readonly fingerprint: string;
-  /** Signed by the authority of this cluster. */
+  /** True if this cluster's CA signed the certificate. */
   readonly isOurs: boolean;
-  /** The names and addresses that it is for. */
+  /** The certificate's subject alternative names. */
   readonly names: readonly string[];
 }
 
-/** Over a new connection each time; undefined when no TLS server answers. */
+/** Opens a new connection on each call. Undefined if no TLS server answers. */
 export type LookAtServer = (host: string, port: number, signal: AbortSignal) => Promise<ServerLook | undefined>;
 
 const PATIENCE_MS = 3_000;
@@ -35,7 +35,7 @@ export function createServerLook(parts: {
           ...(tunnel === undefined ? target : { socket: tunnel }),
           ca: parts.caPem,
           servername: isIP(host) === 0 ? host : '',
-          // Nothing is sent: whose it is, is what is asked here.
+          // Accept any certificate: the goal is to inspect it, and no data is sent.
           rejectUnauthorized: false,
           checkServerIdentity: () => undefined,
         });

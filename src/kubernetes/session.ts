@@ -1,4 +1,4 @@
-/** The port's calls over any transport: paths and shapes, the same for sockets and for the simulator. */
+/** Implements the Kubernetes port over any transport, so that sockets and the simulator share paths and parsing. */
 import type { Clock } from '../base/system.ts';
 import { socketKey } from '../base/world.ts';
 import { unless } from './errors.ts';
@@ -104,7 +104,7 @@ function reads(
   };
 }
 
-/** An object that is not there, or of a kind that the server does not know. */
+/** Returns `otherwise` if the object does not exist or its kind is not served. */
 function unlessAbsent<T, U>(answer: Promise<T>, otherwise: U): Promise<T | U> {
   return unless(['not-found'], answer, otherwise);
 }

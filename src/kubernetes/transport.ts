@@ -1,10 +1,10 @@
-/** The one thing that implementations differ in: how a request reaches the API server. Paths, shapes and errors are the session's. */
+/** The transport carries a request to the API server. The session handles paths, parsing and errors for all transports. */
 import type { KubernetesCredentials, KubernetesTarget } from './port.ts';
 
 export interface KubernetesReply {
   readonly status: number;
   readonly body: string;
-  /** Of the header `Retry-After`. */
+  /** The `Retry-After` header. */
   readonly retryAfterMs?: number;
 }
 
@@ -13,11 +13,11 @@ export interface KubernetesRequest {
   readonly path: string;
   /** JSON. */
   readonly body?: string;
-  /** `application/json` when absent; of a PATCH it says which kind of patch the body is. */
+  /** Default: `application/json`. For a PATCH it selects the patch type. */
   readonly contentType?: string;
 }
 
-/** Every other status than these is an error. */
+/** The accepted statuses and how to parse the reply. Any other status is an error. */
 export interface Expected<T> {
   readonly statuses: readonly number[];
   read(reply: KubernetesReply): T;

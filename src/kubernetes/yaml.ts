@@ -1,6 +1,6 @@
 /**
- * YAML as Kubernetes, Helm and Flux read it: in their library `0400` is octal, and `yes` and `on` are true. By YAML 1.2 a chart's `defaultMode: 0400` would give
- * its files other rights.
+ * YAML as Kubernetes, Helm and Flux parse it: `0400` is octal, and `yes` and `on` are true. Under YAML 1.2 a chart's `defaultMode: 0400` would
+ * set different permissions.
  */
 import { parseAllDocuments, stringify, type Document } from 'yaml';
 import { KUBERNETES_YAML } from '../base/yaml-text.ts';
@@ -10,7 +10,7 @@ export function kubernetesDocuments(text: string): readonly Document.Parsed[] {
   return [...documents];
 }
 
-/** Texts that would be read as something else are in quotes. */
+/** Quotes strings that YAML 1.1 would parse as another type. */
 export function kubernetesYaml(value: unknown): string {
   return stringify(value, { compat: 'yaml-1.1', lineWidth: 0, aliasDuplicateObjects: false });
 }

@@ -113,7 +113,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
     test('a control plane that it never reaches and a backend that is none are named', async () => {
       expect(await problemsWith(['10.0.4.101', '10.0.4.102', WORKER])).toEqual([
         'it never reaches cp-3, which does answer',
-        `it also leads to a server named ${WORKER}, which is no control plane of the file`,
+        `it also leads to a server named ${WORKER}, which is not a control plane in the file`,
       ]);
     });
 

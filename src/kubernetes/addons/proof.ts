@@ -1,6 +1,6 @@
 /**
- * Tries a part of the cluster by using it: short-lived pods do what a person's pods will do, and are removed again. Killed anywhere and run
- * again, it goes on with the pods that are there.
+ * Tests a cluster component with short-lived pods that act like user workloads and are then removed. After a kill, a rerun continues with the
+ * existing pods.
  */
 import { createHash } from 'node:crypto';
 import { objectText, referenceOf } from './manifests.ts';
@@ -11,13 +11,13 @@ import type { LiveObject, Manifest, ObjectAddress, ObjectServer } from '../port.
 import { RECORD_FIELDS, RECORDS } from '../records.ts';
 
 export interface Proof {
-  /** Of its objects: `cni`. */
+  /** The label value on the test's objects, such as `cni`. */
   readonly name: string;
-  /** Where its objects are; kube-system when absent. */
+  /** The namespace of the test's objects. Default: kube-system. */
   readonly namespace?: string;
-  /** Each round begins when the pods of the one before serve or have succeeded; it gets them as they are then. */
+  /** Each round starts once the previous round's pods are serving or have succeeded, and receives the objects created so far. */
   readonly rounds: readonly Round[];
-  /** Called once all rounds are through, while their pods are there still. */
+  /** Called after the last round, while the pods still exist. */
   readonly beforeRemoval?: () => Promise<void>;
   /** The API has to list an object of each name. */
   readonly lists?: { readonly apiVersion: string; readonly plural: string; readonly names: readonly string[] };
@@ -28,7 +28,7 @@ export type Round = (earlier: readonly LiveObject[]) => readonly Manifest[];
 export type ProofOutcome =
   | { readonly kind: 'proved' }
   | { readonly kind: 'waiting'; readonly waitingFor: string }
-  /** Its pods ran and say that it is not so. */
+  /** A test pod ran and failed. */
   | { readonly kind: 'failed'; readonly why: string };
 
 const LABEL = RECORDS.proof.name;
@@ -87,7 +87,10 @@ export async function removeProof(
   }
 }
 
-/** Undefined while one of another run has to go first: a pod cannot be changed, and what it once found says nothing of today. */
+/**
+ * Returns the live object, creating it if needed. Undefined while one from an earlier run is being deleted: pods are immutable, and an old
+ * result is stale.
+ */
 async function provide(
   server: ObjectServer,
   address: ObjectAddress,
@@ -131,7 +134,7 @@ function stateOfPart(object: LiveObject): PartState {
   const containers = objects(status['containerStatuses']).map((container) => map(container, 'state'));
   if (phase === 'Failed') {
     const said = containers.map((state) => text(map(state, 'terminated'), 'message')?.trim()).find(Boolean);
-    return { kind: 'failed', why: said ?? text(status, 'message') ?? `${name} has failed without a word` };
+    return { kind: 'failed', why: said ?? text(status, 'message') ?? `${name} has failed without a message` };
   }
   const isReady = objects(status['conditions']).some(({ type, status: is }) => type === 'Ready' && is === 'True');
   if (isReady && text(map(object, 'spec'), 'restartPolicy') === 'Always') return { kind: 'done' };

@@ -1,6 +1,6 @@
 /**
- * Takes an add-on out of the cluster: only what is in its inventory and still Ichor's, in the reverse order of its installation. Killed
- * anywhere and run again, the result is the same.
+ * Uninstalls an add-on: deletes the inventory's objects that Ichor still owns, in reverse install order. Safe to rerun after a kill at any
+ * point.
  */
 import { map, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectPlace, ObjectServer } from '../port.ts';
@@ -19,18 +19,18 @@ import { FIELD_MANAGER, ownerOf } from './owner.ts';
 import { writeAppliedManifests } from './applied-manifests.ts';
 
 export interface RemovalWants {
-  /** Volumes of this provisioner need the add-on, also those of another StorageClass. */
+  /** All volumes of this provisioner need the add-on, whatever their StorageClass. */
   readonly provisioner?: string;
-  /** Tells the add-on that its removal is meant. */
+  /** Objects that confirm to the add-on that its removal is intended. */
   readonly announcement?: readonly Manifest[];
-  /** The objects of its Helm release. */
+  /** The objects of the add-on's Helm release. */
   readonly released?: readonly ObjectReference[];
   /** Removes a Helm release, and returns the objects that stay. */
   readonly uninstall?: (place: ObjectPlace, announce: () => Promise<void>) => Promise<readonly ObjectReference[]>;
 }
 
 export type RemovalOutcome =
-  /** `kept`: data is in it, or would go with it. */
+  /** `kept` lists the objects whose deletion would destroy data. */
   | { readonly kind: 'removed'; readonly kept: readonly ObjectReference[] }
   | { readonly kind: 'waiting'; readonly waitingFor: string };
 
@@ -54,7 +54,7 @@ export async function removeAddon(
   const removal: Removal = { ...wants, server, kinds: new Kinds(server), addon, objects, signal };
   const user = await claimOn(removal);
   if (user !== undefined)
-    return { kind: 'waiting', waitingFor: `${user} to be deleted first: its volume is of this add-on` };
+    return { kind: 'waiting', waitingFor: `${user} to be deleted first: its volume needs this add-on` };
   const kept: ObjectReference[] = [];
   const released = new Set(wants.released?.map(objectKey));
   const plain = objects.filter((object) => !released.has(objectKey(object)));
@@ -110,6 +110,6 @@ async function removeObject(
   if (owner.kind !== 'ichor' || owner.addon !== addon) return 'gone';
   if (NEVER_PRUNED.has(object.kind)) return 'kept';
   if (live.metadata['deletionTimestamp'] === undefined) await server.remove(address, live.metadata.uid, { signal });
-  // Its controller clears up after it, and must not be taken away before.
+  // Wait for a custom resource to disappear: its controller must finish cleaning up before being removed itself.
   return stageOf(object) === 'custom' && (await server.get(address, { signal })) !== undefined ? 'going' : 'gone';
 }

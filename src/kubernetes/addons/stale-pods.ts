@@ -40,7 +40,7 @@ function configNames(value: unknown): readonly string[] {
   });
 }
 
-/** False where the chart leaves the replacement of pods to a person. */
+/** False if the workload's pods must be replaced by hand. */
 export function rollsOut({ workload }: ConfigReader): boolean {
   const spec = map(workload, 'spec');
   return spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
@@ -76,8 +76,8 @@ function configDigest({ configs }: ConfigReader, digest: Digest): string {
 }
 
 /**
- * Finds changes that have no baseline, by the times in `managedFields`. Other writers do not count: a restart would spread what the file lacks. During a
- * rollout old pods are expected.
+ * Detects config changes without a baseline, from the timestamps in `managedFields`. Other writers are ignored, since a restart would roll out
+ * edits that are not in the cluster file. Old pods are expected during a rollout.
  */
 export async function hasOlderPods(
   server: ObjectServer,

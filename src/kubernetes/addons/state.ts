@@ -11,7 +11,10 @@ type Json = Readonly<Record<string, unknown>>;
 
 const CURRENT: ObjectState = { kind: 'current' };
 
-/** `why` is one line. Controllers pass on whole reports, such as that of SOPS, and end with a colon where a server gave no reason. */
+/**
+ * `why` is normalised to one line: controllers pass on multi-line reports, such as that of SOPS, and leave a trailing colon if a server gave
+ * no reason.
+ */
 export function stateOf(object: LiveObject): ObjectState {
   const state = reportedState(object);
   if (state.kind === 'current') return state;
@@ -22,7 +25,7 @@ function reportedState(object: LiveObject): ObjectState {
   const status = map(object, 'status');
   if (object.metadata['deletionTimestamp'] !== undefined) return progressing('it is being deleted');
   const [generation, observed] = [number(map(object, 'metadata'), 'generation'), number(status, 'observedGeneration')];
-  // Flux leaves the generation behind and Reconciling true while it fails, and gives its reason only in Ready.
+  // A failing Flux object keeps an old `observedGeneration` and Reconciling=True, and gives its reason only in Ready.
   const ready = conditionOf(status, 'Ready');
   const isFailing = ready?.status === 'False' && (ready.generation ?? generation) === generation;
   if (observed !== undefined && generation !== undefined && observed !== generation)
@@ -55,7 +58,7 @@ const BY_KIND: Readonly<Record<string, (object: LiveObject, status: Json) => Obj
   PodDisruptionBudget: () => CURRENT,
 };
 
-/** One that wants no pod is ready: charts bring DaemonSets for nodes that a cluster need not have. */
+/** A DaemonSet with no desired pods is ready: charts ship DaemonSets for node types that a cluster may not have. */
 function daemonSet(_: LiveObject, status: Json): ObjectState {
   const desired = number(status, 'desiredNumberScheduled');
   if (number(status, 'observedGeneration') === undefined || desired === undefined) return progressing('no pods yet');
@@ -66,7 +69,7 @@ function daemonSet(_: LiveObject, status: Json): ObjectState {
   return least >= desired ? CURRENT : progressing(`ready on ${least} of ${desired} nodes`);
 }
 
-/** Of Argo CD, which has no Ready condition. */
+/** The state of an Argo CD Application, which has no Ready condition. */
 function application(_: LiveObject, status: Json): ObjectState {
   const [sync, health] = [text(map(status, 'sync'), 'status'), text(map(status, 'health'), 'status')];
   if (sync === 'Synced' && health === 'Healthy') return CURRENT;
@@ -115,7 +118,7 @@ interface Condition {
   readonly status: string;
   readonly reason: string;
   readonly text: string;
-  /** Of the object, when the condition was written. */
+  /** The object's generation when the condition was written. */
   readonly generation: number | undefined;
 }
 

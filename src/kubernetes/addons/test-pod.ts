@@ -1,18 +1,18 @@
-/** Pods that try something: in kube-system, which Talos exempts from Pod Security, and never for longer than ten minutes. */
+/** Test pods. They run in kube-system, which Talos exempts from Pod Security, for at most ten minutes. */
 import type { Manifest } from '../port.ts';
 
 export interface TestPod {
   readonly name: string;
   readonly image: string;
-  /** For `sh -c`. What it prints before it fails is the reason that people read. */
+  /** Runs with `sh -c`. If the script fails, its output is shown to the user as the reason. */
   readonly script: string;
-  /** Goes on until it is removed, and is ready once the port answers. */
+  /** Makes the pod a server: it runs until removed, and is ready once this port answers. */
   readonly servesPort?: number;
-  /** Where it runs. Not by `nodeName`: devices and volumes are given out by the scheduler. */
+  /** The target node. Set by a node selector rather than `nodeName`, since the scheduler assigns devices and volumes. */
   readonly node?: string;
-  /** Of the pod; they win. */
+  /** Overrides for the pod spec. */
   readonly spec?: Readonly<Record<string, unknown>>;
-  /** Of the container. */
+  /** Overrides for the container. */
   readonly container?: Readonly<Record<string, unknown>>;
 }
 

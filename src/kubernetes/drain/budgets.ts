@@ -1,4 +1,4 @@
-/** PodDisruptionBudgets as a drain meets them: for which pods they are, and what they can spare. */
+/** Parses PodDisruptionBudgets for a drain: which pods they cover, and how many evictions they allow. */
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { podName, type PlacedPod } from './pods.ts';
@@ -7,9 +7,9 @@ export interface Budget {
   readonly namespace: string;
   readonly name: string;
   readonly selector: Selector | undefined;
-  /** Pods that are not ready may always go. */
+  /** Pods that are not ready may always be evicted. */
   readonly sparesUnready: boolean;
-  /** Why Kubernetes cannot tell what it allows; it then allows nothing. */
+  /** Why Kubernetes cannot evaluate the budget, which then allows no evictions. */
   readonly unknown?: string;
   readonly expected: number;
   readonly desired: number;
@@ -35,7 +35,7 @@ export function budgetOf(object: LiveObject): Budget {
   return {
     namespace: object.metadata.namespace ?? 'default',
     name: object.metadata.name,
-    // Without a selector it is for no pod, with an empty one for all.
+    // A missing selector matches no pod; an empty one matches all.
     selector:
       spec['selector'] === undefined
         ? undefined
@@ -75,7 +75,7 @@ function isMet(expression: Readonly<Record<string, unknown>>, labels: Readonly<R
   }
 }
 
-/** Whether its budget is asked at all when this pod is evicted. */
+/** Whether the budget applies to this pod's eviction. */
 export function isAsked(budget: Budget, { phase, isReady, endsBy }: PlacedPod): boolean {
   if (phase === 'Pending' || endsBy !== undefined) return false;
   return isReady || !(budget.sparesUnready || (budget.healthy >= budget.desired && budget.desired > 0));

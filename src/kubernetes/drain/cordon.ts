@@ -1,13 +1,13 @@
 /**
- * The cordon that Ichor puts on a node. An annotation of the Node, written in the same call, says which run did it. So a later run on any
- * computer can take it back when that one was killed. Nodes that somebody else has cordoned stay cordoned.
+ * Cordons and uncordons nodes. The same call annotates the Node with the run, so that a later run on any computer can uncordon it after a
+ * kill. Nodes cordoned by somebody else stay cordoned.
  */
 import type { KubernetesCallOptions, KubernetesNode, ObjectServer } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
-/** Its value is the holder of the Lease at that time. */
+/** The annotation's value is the Lease holder at the time of the cordon. */
 export const CORDONED_BY = RECORDS.cordonedBy.name;
-/** Talos takes a cordon with it back when the node boots (siderolabs/talos k8s/node_apply.go, ApplyCordoned). */
+/** Talos uncordons a Node with this annotation when it boots (siderolabs/talos k8s/node_apply.go, ApplyCordoned). */
 const CORDONED_BY_TALOS = 'talos.dev/cordoned';
 
 const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
@@ -25,7 +25,8 @@ export async function cordonNode(
 }
 
 /**
- * `isOff`: the node was switched off. Until Kubernetes notices that, pods would be put on it: then Talos takes the cordon back when it boots again.
+ * `isOff`: the node was powered off. Kubernetes would schedule pods there until it notices, so the cordon stays for Talos to remove at the
+ * next boot.
  */
 export async function uncordonNode(
   objects: ObjectServer,
@@ -40,7 +41,7 @@ export async function uncordonNode(
   await objects.merge(placeOf(name), part, options);
 }
 
-/** Neither Ichor nor Talos will take that cordon back. */
+/** True if the user set the cordon, so neither Ichor nor Talos will remove it. */
 export function isCordonedByOwner({ unschedulable, annotations }: KubernetesNode): boolean {
   return unschedulable && !(CORDONED_BY in annotations) && !(CORDONED_BY_TALOS in annotations);
 }

@@ -1,6 +1,6 @@
 /**
- * Evicts what runs on a node, as `kubectl drain --ignore-daemonsets --delete-emptydir-data` does it: all at once, each pod with its own
- * grace period, and never past a PodDisruptionBudget. It ends when they are gone, not when the server has said yes.
+ * Drains a node like `kubectl drain --ignore-daemonsets --delete-emptydir-data`: evicts all pods at once, honouring grace periods and
+ * PodDisruptionBudgets. Waits until the pods are gone, not just until the evictions are accepted.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
@@ -18,9 +18,9 @@ export interface DrainParts {
 }
 
 const LOOK_MS = 1_000;
-/** As kubectl: a budget is not asked more often. */
+/** The eviction retry interval, the same as kubectl's. */
 const RETRY_MS = 5_000;
-/** So long nothing may have moved before it is given up: another replica may have to start first, and pull its image. */
+/** How long a drain may make no progress. Another replica may first have to pull its image and start. */
 export const DRAIN_PATIENCE_MS = 10 * 60_000;
 /** After its grace period the kubelet kills a pod, and then unmounts its volumes. */
 const STUCK_MS = 2 * 60_000;
@@ -29,11 +29,11 @@ interface Attempt {
   readonly retryAt: number;
   readonly why?: string;
   readonly isFinal?: boolean;
-  /** When the pod was first seen to be ending, by this computer's clock: that of the API server may be another. */
+  /** When the pod was first seen terminating, by the local clock, since the API server's may differ. */
   readonly endingSince?: number;
 }
 
-/** Resolves with how many pods had to go. Fails when one does not go, and names what keeps it. */
+/** Resolves with the number of evicted pods. Fails with the reason if a pod cannot be evicted. */
 export async function drainNode(node: string, parts: DrainParts): Promise<number> {
   const { clock, signal } = parts;
   const attempts = new Map<string, Attempt>();
@@ -66,7 +66,7 @@ type Look =
   | { readonly kind: 'read'; readonly leaving: readonly PlacedPod[] }
   | { readonly kind: 'unread'; readonly why: string };
 
-/** The API server that was asked may be on a control plane that has just gone. */
+/** Tolerates errors, since the API server's control plane may just have gone down. */
 async function podsOn(node: string, { objects, signal }: DrainParts): Promise<Look> {
   const server = objects();
   if (server === undefined) return { kind: 'unread', why: 'no API server answers' };
@@ -103,7 +103,7 @@ async function evict(
   }
 }
 
-/** Once the others are gone: what no waiting brings about. */
+/** Throws if all remaining pods are stuck, so that waiting is pointless. */
 function refuseStuck(
   node: string,
   leaving: readonly PlacedPod[],
@@ -143,11 +143,11 @@ const NAMED = 5;
 const HELD_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
 const ENDING_HINT = 'A finalizer is removed by its controller; `kubectl describe pod` says more. Then run this again.';
 
-/** An operator's budget is not to be changed by hand. */
+/** Prefers the operator's hint, since its budget should not be edited by hand. */
 function heldHint(look: Look): string {
   const held = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy === undefined);
   const hints = held.map(({ labels }) => operatorOf(labels)?.hint);
-  // The operator may only be waiting for those pods.
+  // If other pods are blocked too, the operator may just be waiting for them.
   if (hints.length === 0 || hints.includes(undefined)) return HELD_HINT;
   return `${[...new Set(hints)].join(' ')} Then run this again.`;
 }

@@ -51,7 +51,7 @@ interface LocalClaim {
   readonly path: string | undefined;
 }
 
-/** `kubernetes.io/hostname`, and what CSI drivers of local disks have in its place: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
+/** Matches `kubernetes.io/hostname` and its equivalents in local-disk CSI drivers: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
 const NODE_LABEL = /\/(hostname|node|nodename|nodeid)$/;
 
 function localClaim(volume: LiveObject): LocalClaim | undefined {

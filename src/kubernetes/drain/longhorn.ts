@@ -1,11 +1,11 @@
-/** Where Longhorn keeps the copies of its volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica). */
+/** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica). */
 import { map, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 
 export interface ReplicatedVolume {
-  /** With its claim, where it has one. */
+  /** The volume's name, with its claim if it has one. */
   readonly name: string;
-  /** Those that have all of its data. */
+  /** The replicas that hold a complete copy. */
   readonly replicas: readonly { readonly node: string; readonly path: string }[];
 }
 
@@ -13,7 +13,7 @@ export function replicatedVolumes(
   volumes: readonly LiveObject[],
   replicas: readonly LiveObject[],
 ): readonly ReplicatedVolume[] {
-  // One that is still being rebuilt has no `healthyAt`.
+  // A replica that is still rebuilding has no `healthyAt`.
   const complete = replicas
     .map((replica) => map(replica, 'spec'))
     .filter((spec) => (text(spec, 'healthyAt') ?? '') !== '' && (text(spec, 'failedAt') ?? '') === '');

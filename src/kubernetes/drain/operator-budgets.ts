@@ -1,15 +1,15 @@
 /**
- * Budgets that an operator keeps as a guard on data, and lifts by itself once the node is cordoned and the data is safe. They look like budgets that
- * never let a pod go. To suspend one removes that guard, so Ichor never suggests it.
+ * Budgets that an operator uses to protect data, and lifts once the node is cordoned and the data is safe. They look like budgets that never
+ * allow an eviction. Suspending one removes the protection, so Ichor never suggests that.
  */
 import type { PlacedPod } from './pods.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
 
 export interface DrainedData {
   readonly node: string;
-  /** The pods of the budget that have to leave. */
+  /** The budget's pods that must be evicted. */
   readonly leaving: readonly PlacedPod[];
-  /** Ready pods on the other nodes that are open. */
+  /** Ready pods on the other Ready, uncordoned nodes. */
   readonly elsewhere: readonly PlacedPod[];
   readonly replicated: readonly ReplicatedVolume[];
 }
@@ -18,11 +18,11 @@ export interface BudgetOperator {
   readonly name: string;
   /** Whether these labels, of a pod or of a budget's selector, are the operator's. */
   owns(labels: Readonly<Record<string, unknown>>): boolean;
-  /** What the operator does after the cordon. */
+  /** Describes how the operator lifts the budget after the cordon. */
   readonly lifts: string;
-  /** What to do when it does not. */
+  /** The fix if the operator does not lift the budget. */
   readonly hint: string;
-  /** The reason why it will not; undefined when none is known. */
+  /** Why the operator will never lift the budget, if a reason is known. */
   whyNever?(data: DrainedData): string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Pods for a drain: which ones have to go, and what is lost with them. */
+/** Parses pods for a drain: which must be evicted, and what data they lose. */
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { requestsOf, type Requests } from './requests.ts';
@@ -8,22 +8,22 @@ export interface PlacedPod {
   readonly name: string;
   readonly uid: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Absent while it waits for one. */
+  /** Absent while the pod is unscheduled. */
   readonly node?: string;
-  /** The controller that would make it again. */
+  /** The controller that would recreate the pod. */
   readonly controller?: { readonly kind: string; readonly name: string; readonly uid: string };
   readonly phase: string;
   readonly isReady: boolean;
-  /** It shows a static pod: only its file on the node ends it. */
+  /** True for the mirror of a static pod, which stops only when its file on the node is removed. */
   readonly isMirror: boolean;
-  /** When its time to stop ends, by the clock of the API server; only of a pod that is being deleted. */
+  /** When a terminating pod's grace period ends, by the API server's clock. */
   readonly endsBy?: number;
   readonly graceMs: number;
-  /** Without those that controllers of Kubernetes remove by themselves. */
+  /** Excludes finalizers that built-in controllers remove. */
   readonly finalizers: readonly string[];
-  /** Whether it has an `emptyDir` on disk, which is deleted with it. */
+  /** Whether the pod has a disk-backed `emptyDir`, which is deleted with it. */
   readonly hasScratchData: boolean;
-  /** Directories of its node that it may keep data in. */
+  /** Host directories in which the pod may keep data. */
   readonly hostPaths: readonly string[];
   readonly claims: readonly string[];
   readonly requests: Requests;
@@ -77,13 +77,13 @@ export function placedPod(pod: LiveObject): PlacedPod {
   };
 }
 
-/** On Talos only what is below /var can be written and lasts. Logs and the kubelet's own files are read by agents, and are no data of theirs. */
+/** On Talos only /var is writable and persistent. Logs and kubelet files are excluded, since agents only read them. */
 function dataPathOf(hostPath: Readonly<Record<string, unknown>>): string | undefined {
   const path = text(hostPath, 'path') ?? '';
   return /^\/var\/(?!(run|log|lib\/kubelet)(\/|$))/.test(path) ? path : undefined;
 }
 
-/** A ReplicaSet is known to people by its Deployment, whose name it carries before the hash. */
+/** Reports a ReplicaSet as its Deployment, whose name precedes the hash. */
 function controllerOf(
   owner: Readonly<Record<string, unknown>>,
   labels: Readonly<Record<string, string>>,
@@ -99,12 +99,12 @@ function textsIn(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }
 
-/** Stops with its node. Pods of DaemonSets are there for the node alone, and finished ones do not run. */
+/** True if taking the node down interrupts this workload. Excludes static, DaemonSet and finished pods. */
 export function stopsWithNode({ isMirror, controller, phase }: PlacedPod): boolean {
   return !isMirror && controller?.kind !== 'DaemonSet' && phase !== 'Succeeded' && phase !== 'Failed';
 }
 
-/** A pod without a controller stays, as when Talos drains: nothing would make it again after an eviction. */
+/** As in Talos' own drain, a pod without a controller is not evicted, since nothing would recreate it. */
 export function mustLeave(pod: PlacedPod): boolean {
   return stopsWithNode(pod) && pod.controller !== undefined;
 }

@@ -133,7 +133,7 @@ describe('what a budget does to the drain of a node', () => {
     [
       'two budgets',
       { pods: [here, there, third], budgets: [budget(full), budget(full, { selector: {} }, 'all')] },
-      ['n/1 has 2 budgets (pdb, all), and Kubernetes evicts no such pod'],
+      ['n/1 has 2 budgets (pdb, all), and Kubernetes does not evict a pod with several budgets'],
     ],
     [
       'a pod that waits',
@@ -180,12 +180,12 @@ test('names what has no replica, no room, a finalizer or data on the node', () =
   );
 
   expect(messages).toEqual([
-    'n/held is not gone before somebody removes its finalizer example.org/wait',
+    'n/held cannot be deleted until somebody removes its finalizer example.org/wait',
     'n/db-0 has a volume on this node, and waits until it is back',
-    'no other node can take n/big (requests, taints, node selector): away until it is back',
+    'no other node can take n/big (requests, taints, node selector), so there is an outage until this node is back',
     'n/one, n/db, n/big, n/two have no other ready replica, so there is an outage until a new pod has started',
     'n/bare stops with the node: without a controller nothing starts a copy elsewhere',
-    'what n/alone has in emptyDir volumes is deleted',
+    'the emptyDir data of n/alone is deleted',
     'n/alone has /var/mnt/data of this node (hostPath): on another node that data is missing',
   ]);
 });

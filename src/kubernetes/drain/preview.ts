@@ -1,4 +1,4 @@
-/** The effects and problems of draining a node, reported before anything is changed: pure, from the current state of the cluster. */
+/** Predicts the effects and problems of draining a node from the current cluster state. Pure. */
 import { plural } from '../../base/plural.ts';
 import { budgetName, guards, isAsked, type Budget } from './budgets.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
@@ -11,9 +11,9 @@ export interface ClusterLoad {
   readonly pods: readonly PlacedPod[];
   readonly budgets: readonly Budget[];
   readonly nodes: readonly OpenNode[];
-  /** Node that a claim's volume is on, by `namespace/claim`; only of volumes that are on one node. */
+  /** Maps `namespace/claim` to its node, for node-local volumes. */
   readonly localClaims: ReadonlyMap<string, string>;
-  /** Folder of such a volume on its node, by the same name; only where the volume tells it. */
+  /** Maps `namespace/claim` to the local volume's directory, if known. */
   readonly claimPaths?: ReadonlyMap<string, string>;
   readonly replicated?: readonly ReplicatedVolume[];
 }
@@ -35,14 +35,14 @@ export interface OpenNode {
 
 export interface DrainRemark {
   readonly kind: 'budget' | 'finalizer' | 'no-room' | 'no-replica' | 'local-data';
-  /** A person should act first: the drain does not end otherwise, or data is at risk. */
+  /** True if the user should act first, because the drain would hang or data is at risk. */
   readonly blocks: boolean;
   readonly message: string;
   readonly hint?: string;
 }
 
 export interface DrainManner {
-  /** Budgets that are taken out for that time. */
+  /** Budgets that are suspended during the drain. */
   readonly without?: ReadonlySet<string>;
   /** The node does not come back. */
   readonly isForGood?: boolean;
@@ -77,7 +77,7 @@ function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): re
     return {
       kind: 'budget',
       blocks: true,
-      message: `${podName(pod)} has ${own.length} budgets (${own.map(({ name }) => name).join(', ')}), and Kubernetes evicts no such pod`,
+      message: `${podName(pod)} has ${own.length} budgets (${own.map(({ name }) => name).join(', ')}), and Kubernetes does not evict a pod with several budgets`,
       hint: 'Change the selector of one of them.',
     };
   });
@@ -98,9 +98,9 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Sur
   if (operator !== undefined)
     return asked.length <= budget.allowed ? undefined : operatorRemark(name, operator, asked, around);
   const say = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
-  const suspend = `\`--confirm suspend:budget/${name}\` takes the budget out for that time`;
+  const suspend = `\`--confirm suspend:budget/${name}\` suspends the budget while the node is down`;
   if (budget.unknown !== undefined)
-    return say(`the budget ${name} lets no pod go: ${budget.unknown}`, `Mend the budget. ${suspend}.`);
+    return say(`the budget ${name} lets no pod go: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
   if (budget.allowed === 0 && budget.desired >= budget.expected)
     return say(
       `the budget ${name} never lets ${namesOf(asked)} go: it needs all ${budget.expected} pods`,
@@ -141,7 +141,7 @@ function operatorRemark(
   };
 }
 
-/** The consent counts, but it may come from a script that did not know what the budget is for. */
+/** Warns about suspending an operator's budget. The consent is valid, but may come from a script that ignores the budget's purpose. */
 function suspendedGuards(
   leaving: readonly PlacedPod[],
   budgets: readonly Budget[],
@@ -159,7 +159,7 @@ function suspendedGuards(
   });
 }
 
-/** A pod that was there before the node was cordoned or tainted does not get back onto it. */
+/** An evicted pod cannot return if its node was cordoned or tainted after the pod was scheduled. */
 function barrierRemarks(name: string, homeless: readonly PlacedPod[], { nodes }: ClusterLoad): readonly DrainRemark[] {
   const { isCordoned = false, taints = [] } = nodes.find((node) => node.name === name) ?? {};
   const barriers = barriersOf({ unschedulable: isCordoned, taints });
@@ -177,12 +177,12 @@ function finalizerRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[]
       : {
           kind: 'finalizer',
           blocks: true,
-          message: `${podName(pod)} is not gone before somebody removes its finalizer ${pod.finalizers.join(', ')}`,
+          message: `${podName(pod)} cannot be deleted until somebody removes its finalizer ${pod.finalizers.join(', ')}`,
         },
   );
 }
 
-/** Those that fit on no other node beside what runs there, the largest first. */
+/** The evicted pods that fit on no other node, largest first. */
 function withoutPlace(node: string, leaving: readonly PlacedPod[], load: ClusterLoad): readonly PlacedPod[] {
   const others = load.nodes.filter(({ name, isOpen }) => isOpen && name !== node);
   const free = new Map(others.map((other) => [other.name, roomLeft(other, load.pods)]));
@@ -248,7 +248,7 @@ function placeRemarks(
       : [
           remark(
             'no-room',
-            `no other node can take ${namesOf(others)} (requests, taints, node selector): away until ${isForGood ? 'one can' : 'it is back'}`,
+            `no other node can take ${namesOf(others)} (requests, taints, node selector), so there is an outage until ${isForGood ? 'another node can' : 'this node is back'}`,
           ),
         ]),
   ];
@@ -290,9 +290,7 @@ function unmanagedRemarks(node: string, pods: readonly PlacedPod[]): readonly Dr
 
 function dataRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
   const scratch = leaving.filter(({ hasScratchData }) => hasScratchData);
-  return scratch.length === 0
-    ? []
-    : [remark('local-data', `what ${namesOf(scratch)} ${haveText(scratch)} in emptyDir volumes is deleted`)];
+  return scratch.length === 0 ? [] : [remark('local-data', `the emptyDir data of ${namesOf(scratch)} is deleted`)];
 }
 
 function hostPathRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {

@@ -25,13 +25,13 @@ const UNITS: Readonly<Record<string, number>> = {
   Pi: 2 ** 50,
 };
 
-/** 0 for what is no quantity. */
+/** Returns 0 for an invalid quantity. */
 export function quantity(written: string | undefined): number {
   const [, digits = '0', unit = ''] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([a-zA-Z]*)$/.exec(written ?? '') ?? [];
   return Number(digits) * (UNITS[unit] ?? 0);
 }
 
-/** Of all containers; an init container counts when it alone asks for more, one that keeps running always. */
+/** The pod's effective requests: the sum over containers and sidecars, or the largest init container if that is more. */
 export function requestsOf(podSpec: Readonly<Record<string, unknown>>): Requests {
   const sumOf = (resource: string): number => {
     const asked = (container: Readonly<Record<string, unknown>>): number =>

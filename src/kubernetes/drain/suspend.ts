@@ -1,6 +1,6 @@
 /**
- * Takes a PodDisruptionBudget out for the time in which a node is away. The object stays, so that nothing of it can be lost: it allows everything, and
- * an annotation, written in the same call, keeps what it asked for. Any later run can put it back.
+ * Suspends a PodDisruptionBudget while a node is down. The budget is not deleted: one call relaxes it and saves its original limits in an
+ * annotation, so any later run can restore them.
  */
 import { isRecord } from '../../base/record.ts';
 import { changeObject, type ObjectChange } from '../change-object.ts';
@@ -24,7 +24,7 @@ export function findBudget(
   return objects.get(placeOf(place), options);
 }
 
-/** A budget that is out already keeps what it asked for at first. */
+/** An already suspended budget keeps its saved limits. */
 export async function suspendBudget(
   objects: ObjectServer,
   place: ObjectPlace,
@@ -43,7 +43,7 @@ export async function suspendBudget(
   await changeObject(objects, placeOf(place), suspended, options);
 }
 
-/** A budget that was removed meanwhile stays removed, and what somebody has changed in it stays as it is. */
+/** Restores the saved limits. A deletion or edit made in the meantime is respected. */
 export async function resumeBudget(
   objects: ObjectServer,
   place: ObjectPlace,
@@ -64,7 +64,7 @@ export async function resumeBudget(
 }
 
 export interface SuspendedBudget extends ObjectPlace {
-  /** The run that has done it. */
+  /** The run that suspended the budget. */
   readonly by: string;
 }
 
@@ -79,7 +79,7 @@ export async function suspendedBudgets(
   });
 }
 
-/** Null takes a key away again. Undefined where it is not suspended. */
+/** The saved limits as a merge patch, in which null removes a key. Undefined if the budget is not suspended. */
 function termsBefore({ metadata }: LiveObject): Readonly<Record<string, unknown>> | undefined {
   const saved = text(metadata.annotations ?? {}, SUSPENDED);
   if (saved === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** What keeps new pods off a node: its taints, and its cordon, which the scheduler treats as one. */
+/** Scheduling barriers of a node: its taints, and its cordon, which the scheduler treats as a taint. */
 import type { PlacedPod } from './pods.ts';
 
 export interface Taint {

@@ -1,4 +1,4 @@
-/** The resources of a node, its attached volumes and the complete workloads before it went away: all of them must be back. */
+/** Snapshots devices, attached volumes and ready workloads before a node goes down, to check that all of them come back. */
 import { mustLeave, placedPod, type PlacedPod } from '../drain/pods.ts';
 import { barrierFor, barriersOf, type Taint } from '../drain/taints.ts';
 import { map, number, text } from '../objects.ts';
@@ -10,13 +10,13 @@ export interface ClusterShape {
   readonly devices: ReadonlyMap<string, number>;
   /** Ready and wanted pods of each workload. */
   readonly workloads: ReadonlyMap<string, readonly [number, number]>;
-  /** Ready pods that none of these stands for, by what has made them: a database of an operator, a pod without a controller. */
+  /** Ready pod counts outside `workloads`, keyed by owner: for example an operator's database, or a bare pod. */
   readonly others: ReadonlyMap<string, number>;
-  /** Persistent volumes that are to be attached to a node: undefined when they are, else the reason. */
+  /** Volume attachments by volume name: undefined if attached, otherwise the reason. */
   readonly attachments: ReadonlyMap<string, string | undefined>;
   /**
-   * Pods that the node's own cordon or taints keep off it, by what has made them. Before it goes: those that run on it. Afterwards: those of them that
-   * found no other node. No waiting brings them back.
+   * Pods that the node's cordon or taints keep from returning, keyed by owner. Before the disruption these are the pods on the node;
+   * afterwards, the ones that found no other node. Waiting does not bring them back.
    */
   readonly barred?: ReadonlyMap<string, BarredPods>;
 }
@@ -30,7 +30,7 @@ const KINDS = ['deployments', 'statefulsets', 'daemonsets'] as const;
 
 export interface ShapeQuery extends KubernetesCallOptions {
   readonly node: string;
-  /** As it was before the node went away: the same pods are looked for, wherever they run now. */
+  /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
   readonly before?: ClusterShape | undefined;
 }
 
@@ -61,7 +61,7 @@ export async function readShape(
   };
 }
 
-/** Counted by the kinds above, gone when they are done, or made by the kubelet itself. */
+/** Owner kinds left out of `others`: their pods are counted as workloads, run to completion, or are static. */
 const COUNTED: ReadonlySet<string> = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'Node']);
 
 async function listPods(
@@ -81,7 +81,7 @@ function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): Rea
   return barred;
 }
 
-/** Only what was on the node before counts: the taints of a node that is starting go by themselves. */
+/** Only barriers from before the disruption count, since a booting node's taints clear by themselves. */
 async function stillBarred(
   objects: ObjectServer,
   { barred = new Map<string, BarredPods>() }: ClusterShape,
@@ -93,7 +93,7 @@ async function stillBarred(
   return new Map(
     lasting.flatMap(([name, { count, by }]) => {
       const waiting = unplaced.filter((pod) => makerOf(pod) === name).length;
-      // A StatefulSet makes no later pod while one is Pending.
+      // A StatefulSet creates no further pod while one is Pending.
       return waiting === 0
         ? []
         : [[name, { count: name.startsWith('StatefulSet ') ? count : Math.min(count, waiting), by }]];
@@ -111,7 +111,7 @@ function otherPods(pods: readonly PlacedPod[]): ReadonlyMap<string, number> {
   return ready;
 }
 
-/** Of the same makers, on all nodes. */
+/** Counts the ready pods of these owners on all nodes. */
 async function otherPodsOf(
   objects: ObjectServer,
   makers: ReadonlyMap<string, number>,
@@ -147,7 +147,10 @@ function countOf(workload: LiveObject): readonly [number, number] {
     : [number(status, 'readyReplicas') ?? 0, number(spec, 'replicas') ?? 1];
 }
 
-/** Parts that were well and are not any more. Parts that were ill before may still be ill, and missing ones were removed on purpose. */
+/**
+ * Describes what was healthy before and is not now. Ignores anything that was already unhealthy, and takes missing workloads as removed on
+ * purpose.
+ */
 export function whyWorse(before: ClusterShape, now: ClusterShape): string | undefined {
   for (const [name, count] of before.devices) {
     const found = now.devices.get(name) ?? 0;

@@ -1,10 +1,10 @@
-/** Notes on a Node that the file's checks have to pass, and its commands to run, after it is back: a run that is stopped before that leaves them to the next one. */
+/** Annotates a Node with the gate checks and commands that are due once it is back, so that the next run can finish an interrupted one. */
 import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
 export const GATES_DUE = RECORDS.gatesDue.name;
 export const COMMANDS_DUE = RECORDS.commandsDue.name;
-/** After the reason of a gate that is closed. */
+/** Appended to the reason of a closed gate. */
 export const WITHOUT_GATES = '(`--confirm skip:gates` does not wait for that)';
 
 const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
@@ -37,7 +37,7 @@ export function noteCommands(
   return annotate(objects, name, { [COMMANDS_DUE]: gates.length === 0 ? null : gates.join(',') }, options);
 }
 
-/** A Node that is gone needs no note. */
+/** Does nothing if the Node no longer exists. */
 async function annotate(
   objects: ObjectServer,
   name: string,

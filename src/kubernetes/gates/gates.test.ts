@@ -30,7 +30,7 @@ describe('storage that cannot do without a node', () => {
     [
       'a volume in use whose engine does not answer',
       why('volumes', live({ status: { state: 'attached', robustness: 'unknown' } })),
-      'Longhorn does not tell the health of the volume x, which is in use',
+      'Longhorn does not report the health of the volume x, which is in use',
     ],
     [
       'a volume that rebuilds',
@@ -44,7 +44,7 @@ describe('storage that cannot do without a node', () => {
       why('cephclusters', ceph('HEALTH_WARN', 'OSDMAP_FLAGS')),
       'the Ceph cluster x says HEALTH_WARN OSDMAP_FLAGS',
     ],
-    ['Ceph does not say', why('cephclusters', live({})), 'Rook does not tell the health of the Ceph cluster x'],
+    ['Ceph does not say', why('cephclusters', live({})), 'Rook does not report the health of the Ceph cluster x'],
     [
       'a database that lacks a copy',
       why('clusters', live({ spec: { instances: 3 }, status: { readyInstances: 2 } })),

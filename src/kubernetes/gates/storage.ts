@@ -1,6 +1,6 @@
 /**
- * Whether storage and databases that keep copies on several nodes can do without one more: asked of their own objects, before a node goes and after it
- * is back. What is still recovering is waited for.
+ * Checks whether replicated storage and databases can lose another node, before a node goes down and after it is back. Reads their own status
+ * objects, and waits for any recovery.
  */
 import { map, number, objects as records, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
@@ -19,7 +19,7 @@ export const STORAGE_GATES: readonly StorageGate[] = [
   { name: 'cnpg', apiVersion: 'postgresql.cnpg.io/v1', plural: 'clusters', judge: judgePostgres },
 ];
 
-/** The first reasons; undefined when there is none, and where nothing of the kind is installed. */
+/** Up to three reasons to wait. Undefined if all is healthy, or no such storage is installed. */
 export async function whyStorageWaits(
   server: ObjectServer,
   { skips = () => false, ...options }: KubernetesCallOptions & { readonly skips?: (gate: string) => boolean },
@@ -35,22 +35,22 @@ export async function whyStorageWaits(
 function judgeLonghorn(volume: LiveObject): string | undefined {
   const robustness = text(map(volume, 'status'), 'robustness');
   if (robustness === 'unknown' && text(map(volume, 'status'), 'state') === 'attached')
-    return `Longhorn does not tell the health of the volume ${volume.metadata.name}, which is in use`;
+    return `Longhorn does not report the health of the volume ${volume.metadata.name}, which is in use`;
   return robustness === 'degraded' || robustness === 'faulted'
     ? `the Longhorn volume ${volume.metadata.name} is ${robustness}`
     : undefined;
 }
 
-/** Codes of `ceph health detail` under which another host must not go. Others, such as a recent crash, can remain for weeks. */
+/** Codes of `ceph health detail` that forbid taking another host down. Others, such as a recent crash, can remain for weeks. */
 const CEPH_CODES =
   /^(PG_|OSD_|OSDMAP_FLAGS|MON_DOWN|OBJECT_|MDS_ALL_DOWN|MDS_DEGRADED|POOL_FULL|SLOW_OPS|MGR_DOWN|FS_DEGRADED)/;
-/** They say nothing of copies. */
+/** Codes that do not affect redundancy. */
 const CEPH_HARMLESS = /^(PG_NOT_(DEEP_)?SCRUBBED|OSD_SLOW_PING)/;
 
 function judgeCeph(cluster: LiveObject): string | undefined {
   const ceph = map(map(cluster, 'status'), 'ceph');
   const health = text(ceph, 'health');
-  if (health === undefined) return `Rook does not tell the health of the Ceph cluster ${cluster.metadata.name}`;
+  if (health === undefined) return `Rook does not report the health of the Ceph cluster ${cluster.metadata.name}`;
   const found = Object.keys(map(ceph, 'details')).filter((code) => CEPH_CODES.test(code) && !CEPH_HARMLESS.test(code));
   if (health === 'HEALTH_OK' || (health === 'HEALTH_WARN' && found.length === 0)) return undefined;
   return `the Ceph cluster ${cluster.metadata.name} says ${[health, ...found].join(' ')}`;
@@ -58,7 +58,7 @@ function judgeCeph(cluster: LiveObject): string | undefined {
 
 function judgePostgres(cluster: LiveObject): string | undefined {
   const [spec, status] = [map(cluster, 'spec'), map(cluster, 'status')];
-  // Switched off on purpose.
+  // A hibernated cluster is down on purpose.
   const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
   const [wanted, ready] = [number(spec, 'instances') ?? 1, number(status, 'readyInstances') ?? 0];
   if (isHibernated) return undefined;

@@ -1,13 +1,13 @@
 /**
- * What is seen of machines that do not answer: whether their system is up with Talos' port closed, or there is no sign of them. Up to
- * Talos 1.12 that is all that can be seen between the config and the first boot from disk.
+ * Tracks whether an unreachable machine is up with the Talos port closed, or does not respond at all. Up to Talos 1.12, nothing else is
+ * visible between applying the config and the first boot from disk.
  */
 import type { AwayPhase, Barrier, PortState } from '../facts/observation.ts';
 
 export class AbsenceLog {
   readonly #phases = new Map<string, readonly AwayPhase[]>();
 
-  /** The states of the port at all addresses at which the node was looked for. */
+  /** Records the port states at all addresses tried for the node. */
   note(node: string, ports: readonly PortState[], now: number): void {
     if (ports.length === 0) return;
     const isUp = ports.includes('refused');
@@ -18,7 +18,7 @@ export class AbsenceLog {
     this.#phases.set(node, [...phases, { isUp, ...(barrier === undefined ? {} : { barrier }), since: now }]);
   }
 
-  /** It answers. */
+  /** Clears the log once the node answers. */
   end(node: string): void {
     this.#phases.delete(node);
   }
@@ -28,7 +28,7 @@ export class AbsenceLog {
   }
 }
 
-/** Undefined when a packet got out to any of the addresses. */
+/** Undefined if a packet could be sent to any of the addresses. */
 function barrierOf(ports: readonly PortState[]): Barrier | undefined {
   const barriers = ports.flatMap((state) => (state === 'no-route' || state === 'barred' ? [state] : []));
   return barriers.length === ports.length ? barriers[0] : undefined;

@@ -1,12 +1,12 @@
-/** Lets at most so many things happen at once; the others wait in the order in which they came. */
+/** Limits the number of concurrent tasks. Waiting tasks start in FIFO order. */
 
-/** Gives the place to the next; to be called once. */
+/** Releases the slot. Call it once. */
 export type Leave = () => void;
 
 export interface Limiter {
-  /** Undefined when all places are taken. */
+  /** Undefined if all slots are taken. */
   tryEnter(): Leave | undefined;
-  /** Rejects with the signal's reason when that comes first. */
+  /** Waits for a slot. Rejects with the signal's reason if aborted first. */
   enter(signal?: AbortSignal): Promise<Leave>;
   run<T>(task: () => Promise<T>): Promise<T>;
 }

@@ -1,7 +1,4 @@
-/**
- * Connects to the machine at an address: with the cluster's certificates, in maintenance mode, or with the reason why it cannot be talked
- * to.
- */
+/** Connects to the machine at an address, with the cluster's certificates or in maintenance mode, or reports why that fails. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import {
@@ -18,7 +15,7 @@ import type { MachineIdentity, ObservedLink, Reached } from '../facts/observatio
 import { patiently } from './patient-session.ts';
 import { ProxyError } from '../../base/proxy-routes.ts';
 
-/** World time for the first answer of a machine; beyond it, it counts as not answering. */
+/** Timeout for a machine's first answer, on the injected clock. */
 export const FIRST_ANSWER_MS = 3_000;
 
 export type Unreached = Reached & { readonly kind: 'foreign' | 'mistaken' | 'unreachable' };
@@ -28,10 +25,10 @@ export type Meeting =
       readonly kind: 'met';
       readonly mode: 'maintenance' | 'secure';
       readonly address: string;
-      /** The caller closes it. */
+      /** The caller closes the session. */
       readonly session: TalosNodeSession;
       readonly identity: MachineIdentity;
-      /** Version tag; undefined where the machine would not say. */
+      /** The version tag, if the machine reports it. */
       readonly talos: string | undefined;
       readonly status: MachineStatus | undefined;
       readonly links: readonly ObservedLink[];
@@ -41,7 +38,7 @@ export type Meeting =
 export interface MeetRequest {
   readonly connector: TalosConnector;
   readonly credentials: TalosCredentials;
-  /** For messages: the node that is looked for, or the address. */
+  /** The node name or address to use in messages. */
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
@@ -95,11 +92,11 @@ async function introduce(session: TalosNodeSession, signal: AbortSignal): Promis
 }
 
 function whyShut(address: string, reason: unknown): Unreached {
-  // Its CA refuses ours, or ours refuses its: it has a config, but not one of this cluster.
+  // One side rejects the other's certificate, so the machine has another cluster's config.
   if (isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused'))
     return { kind: 'foreign', address, why: messageOf(reason) };
   if (isTalosError(reason, 'fingerprint-mismatch')) return { kind: 'mistaken', address, why: messageOf(reason) };
-  // The machine answers but cannot be talked to: the reason is known here, and no state of the port shows it.
+  // If the machine answers but the session fails, keep the error's hint: the port state would not show the cause.
   const code = reason instanceof IchorError ? reason.code : 'failed';
   const isSilent = code === 'unreachable' || code === 'deadline';
   const hint = reason instanceof IchorError && !isSilent ? reason.hint : routeHint(reason);
@@ -115,7 +112,7 @@ function whyShut(address: string, reason: unknown): Unreached {
 /** A failure of the proxy or of DNS would look like a machine that is off. */
 function routeHint(reason: unknown): string | undefined {
   if (!(reason instanceof Error)) return undefined;
-  if (reason instanceof ProxyError) return `Check the machine, and the way to it (${reason.why}).`;
+  if (reason instanceof ProxyError) return `Check the machine, and the route to it (${reason.why}).`;
   if ('syscall' in reason && reason.syscall === 'getaddrinfo')
     return `Its DNS name does not resolve (${reason.message}).`;
   return routeHint(reason.cause);
@@ -123,7 +120,7 @@ function routeHint(reason: unknown): string | undefined {
 
 export const CLOCKS_APART = "its clock and this computer's are apart";
 
-/** A fixed text for errors that are usual while a machine reboots, so that the text of a wait does not change at every look. */
+/** Maps errors that are normal during a reboot to fixed texts, so that a wait message does not change with every poll. */
 export function shortly(reason: unknown): string {
   if (isTalosError(reason, 'deadline')) return 'no answer';
   if (isTalosError(reason, 'unreachable')) return 'not reachable';

@@ -21,7 +21,7 @@ export interface DiscoverRequest {
   readonly subnet: string;
   /** Further addresses to look at, such as those of other subnets. */
   readonly addresses?: readonly string[];
-  /** To name the nodes that machines belong to. */
+  /** Used to match machines to nodes. */
   readonly cluster?: Cluster;
 }
 
@@ -29,13 +29,13 @@ export type DiscoveredMachine =
   | {
       readonly kind: 'maintenance' | 'secure';
       readonly address: string;
-      /** A virtual IP, which another machine may have tomorrow. */
+      /** The address is a virtual IP, which may move to another machine. */
       readonly isShared?: true;
       readonly identity: MachineIdentity;
       /** Node of the spec with this identity. */
       readonly node?: string;
       readonly fingerprint?: string;
-      /** Absent where the machine would not say. */
+      /** Absent if the machine does not report its version. */
       readonly talos?: string;
       /** `selector` is the value for `install.disk` or a volume's `disk`. */
       readonly disks: readonly (ObservedDisk & { readonly selector?: DiskIdentity })[];
@@ -43,7 +43,7 @@ export type DiscoveredMachine =
       /** Names for `hardware:` in the cluster file. */
       readonly hardware: readonly string[];
     }
-  /** It has a config of another cluster, or is no Talos machine at all. */
+  /** The machine belongs to another cluster, or does not run Talos. */
   | { readonly kind: 'foreign' | 'silent'; readonly address: string; readonly why: string };
 
 export async function discover(request: DiscoverRequest, signal: AbortSignal): Promise<readonly DiscoveredMachine[]> {

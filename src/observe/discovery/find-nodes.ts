@@ -1,4 +1,4 @@
-/** The search of the subnet for machines of the spec: one search at a time, with pauses between. */
+/** Searches the subnet for the spec's machines, one search at a time, with pauses in between. */
 import { type Cluster } from '../../spec/model.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import { takeCensus } from './list-machines.ts';
@@ -12,7 +12,7 @@ import { nearRanges } from './subnet-scan.ts';
 export interface Sighting {
   readonly address: string;
   readonly identity: MachineIdentity;
-  /** It runs its config, and with this cluster's certificates. */
+  /** True if the machine is configured with this cluster's certificates. */
   readonly isSecure: boolean;
 }
 
@@ -20,22 +20,22 @@ export interface SearchParts {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly probe: PortProbe;
-  /** Places outside of the subnet. */
+  /** Extra addresses outside the subnet. */
   readonly hints?: readonly string[];
   readonly meet: (address: string, signal: AbortSignal) => Promise<Meeting>;
-  /** Machines that run their config and are reached already: they are not the ones that are searched for. */
+  /** Addresses of configured machines that are already connected, which the search skips. */
   readonly reached: () => readonly string[];
-  /** Takes over the sessions of all machines that were found, the furthest first. */
+  /** Takes over the sessions of all found machines, configured ones first. */
   readonly adopt: (meetings: readonly Meeting[]) => void;
 }
 
 const PAUSE_MS = 500;
-/** The pause after a search is this many times its duration: where it is slow, it is also a burden to the network. */
+/** The pause after a search, as a multiple of its duration. A slow search also burdens the network. */
 const REST_FACTOR = 4;
 
 interface Census {
   readonly result: Promise<readonly Sighting[]>;
-  /** When the next one may begin; never while this one goes on. */
+  /** When the next search may start; Infinity while this one runs. */
   nextAt: number;
 }
 
@@ -63,8 +63,8 @@ export class Search {
   }
 
   /**
-   * Searches before the first look. The result is forgotten: the first look searches again for machines that were not found. Resolves also
-   * when it was stopped.
+   * Searches ahead of the first observation. The result is discarded, so that the observation searches again for missing machines. Resolves
+   * even if aborted.
    */
   async ahead(signal: AbortSignal): Promise<void> {
     if (!this.#isPossible()) return;
@@ -88,7 +88,7 @@ export class Search {
         this.#known = sightings;
         census.nextAt = monotonic(clock) + Math.max(PAUSE_MS, REST_FACTOR * (monotonic(clock) - startedAt));
       },
-      // Only a stop ends it, and the caller knows of the stop.
+      // A search rejects only on abort, which the caller already knows about.
       () => undefined,
     );
   }
@@ -100,7 +100,7 @@ export class Search {
       { probe, meet, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
       signal,
     );
-    // A machine with two addresses is kept at the address where it is furthest.
+    // For a machine with two addresses, prefer the one with an authenticated session.
     adopt(meetings.toSorted((left, right) => Number(isSecure(right)) - Number(isSecure(left))));
     return meetings.flatMap((meeting) =>
       meeting.kind === 'closed'

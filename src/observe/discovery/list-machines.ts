@@ -1,6 +1,6 @@
 /**
- * Who answers on the network: every machine on Talos' port of the subnet, and those that known members of the cluster tell of. A VIP is
- * no machine's address: it moves, and would be gone with the next step.
+ * Lists the machines that answer on the Talos port in the subnet, plus those reported by known cluster members. VIPs are skipped, since they
+ * move between machines.
  */
 import { TALOS_API_PORT, type TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
@@ -15,16 +15,16 @@ export interface CensusRequest {
   readonly meet: (address: string, signal: AbortSignal) => Promise<Meeting>;
   /** Networks of a size that can be searched. */
   readonly ranges: readonly string[];
-  /** Where machines of this cluster answered before, outside of what the file says. */
+  /** Addresses outside the cluster file at which this cluster's machines answered before. */
   readonly hints: readonly string[];
-  /** Addresses of machines that are known: only asked for others where a hint names them. */
+  /** Addresses of machines that are already connected. They are skipped unless they are also in `hints`. */
   readonly reached: readonly string[];
   readonly vip?: string;
 }
 
 type Met = Meeting & { readonly kind: 'met' };
 
-/** The caller closes the sessions of those that were met. */
+/** The caller closes the returned sessions. */
 export async function takeCensus(request: CensusRequest, signal: AbortSignal): Promise<readonly Meeting[]> {
   const { probe, ranges, hints, reached, vip } = request;
   const open: string[] = [];
@@ -41,14 +41,14 @@ export async function takeCensus(request: CensusRequest, signal: AbortSignal): P
   return withoutShared([...met, ...others], signal);
 }
 
-/** The other machines that a machine knows through discovery; none where discovery is switched off. */
+/** The member addresses that a machine knows through discovery. Empty if discovery is off. */
 async function addressesOfMembers({ session }: Met, signal: AbortSignal): Promise<readonly string[]> {
   const members = await readAll(session, memberKind, { signal, timeoutMs: FIRST_ANSWER_MS }).catch(() => []);
   signal.throwIfAborted();
   return members.flatMap(({ addresses }) => addresses);
 }
 
-/** Of a machine that was met at several addresses, those that it does not share (Talos leaves VIPs out of its routed addresses). */
+/** For a machine found at several addresses, drops the VIPs, which Talos leaves out of its routed addresses. */
 async function withoutShared(meetings: readonly Meeting[], signal: AbortSignal): Promise<readonly Meeting[]> {
   const byMachine = new Map<string, readonly Met[]>();
   for (const meeting of meetings.filter(isMetSecurely))
@@ -76,7 +76,7 @@ function machineKey({ identity }: Met): string {
   return [...identity.macs, identity.uuid, identity.serial].join(' ');
 }
 
-/** Those that the machine shares with no other. A VIP is not among them: Talos leaves it out of its routed addresses. */
+/** The machine's own addresses, without VIPs, which Talos leaves out of its routed addresses. */
 export async function readOwnAddresses(session: TalosNodeSession, signal: AbortSignal): Promise<readonly string[]> {
   const options = { signal, timeoutMs: FIRST_ANSWER_MS };
   const own = await readOne(session, nodeAddressKind, 'routed-no-k8s', options).catch(() => undefined);

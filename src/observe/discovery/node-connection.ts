@@ -13,15 +13,15 @@ export interface OpenConnection {
   readonly identity: MachineIdentity;
   readonly talos: string | undefined;
   readonly status: MachineStatus | undefined;
-  /** The links that were read to identify it, if that was just now: they need not be read again in the same look. */
+  /** The links, if they were just read to identify the machine. Saves a second read in the same observation. */
   readonly links?: readonly ObservedLink[];
 }
 
 const RANKS = ['secure', 'maintenance', 'mistaken', 'foreign', 'unreachable'] as const;
 
-/** The most useful of several connections; the others among the same rank keep their order. */
+/** The most useful of several connections. Ties go to the first. */
 export function bestOf(connections: readonly NodeConnection[]): NodeConnection | undefined {
-  // Of several that do not answer, one with a hint comes first.
+  // Among unreachable results, prefer one with a hint.
   const rank = ({ reached }: NodeConnection): number =>
     RANKS.indexOf(reached.kind) - (reached.kind === 'unreachable' && reached.hint !== undefined ? 0.5 : 0);
   return connections.toSorted((left, right) => rank(left) - rank(right))[0];

@@ -41,7 +41,7 @@ export type Effort = 'quick' | 'thorough';
 
 /** A machine that a search found this recently needs no probe. */
 const JUST_MET_MS = 2_500;
-/** A machine that reboots is not searched for: most often it comes back where it was. */
+/** How long to wait before searching for a machine that went away. After a reboot it usually returns at the same address. */
 const LOST_AFTER_MS = 20_000;
 
 interface Kept {
@@ -54,7 +54,7 @@ interface Kept {
   readonly talos: string | undefined;
 }
 
-/** Facts that a search found about a machine that it kept. */
+/** Facts that a search read from a machine whose session was kept. */
 interface RecentContact {
   readonly at: number;
   readonly status: MachineStatus | undefined;
@@ -72,7 +72,7 @@ export class Reach {
   readonly #justMet = new Map<string, RecentContact>();
   /** Addresses that did not answer at the last try, and the kind of failure. */
   readonly #dark = new Map<string, Closed>();
-  /** State of the port there, as far as it was probed. */
+  /** The last probed state of the Talos port, by address. */
   readonly #ports = new Map<string, PortState>();
   readonly #absences = new AbsenceLog();
   #admitted: readonly MachineSpec[] = [];
@@ -88,7 +88,7 @@ export class Reach {
     });
   }
 
-  /** From now on these machines, which the file lacks, are reached like its nodes. */
+  /** Makes machines that are not in the cluster file reachable like its nodes. */
   admit(machines: readonly MachineSpec[]): void {
     this.#admitted = machines;
   }
@@ -113,7 +113,7 @@ export class Reach {
     if (best?.kind === 'open') return best;
     const elsewhere = await this.#findElsewhere(node, effort, signal);
     const all = [...connections, ...elsewhere];
-    // The machine at an address that this one is yet to get tells nothing about it.
+    // Ignore another machine at an address that this node has not moved to yet.
     const isOther = ({ reached }: NodeConnection): boolean =>
       reached.kind === 'mistaken' && this.#ranConfig.has(name) && reached.address !== this.#lastAddress.get(name);
     const found = bestOf(all.filter((one) => !isOther(one))) ?? closed(NOWHERE);
@@ -141,7 +141,7 @@ export class Reach {
     return reached.kind !== 'unreachable' || away.length === 0 ? connection : closed({ ...reached, away });
   }
 
-  /** A machine that waits and belongs to no node may be the missing one: its MAC is misspelt, or another network card answered. */
+  /** An unmatched machine in maintenance mode may be the missing node: its MAC is misspelt, or another network card answered. */
   #withUnclaimed(wanted: MachineSpec, connection: Closed): Closed {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
@@ -197,8 +197,8 @@ export class Reach {
   }
 
   /**
-   * Machines that run with this cluster's certificates and are no node of the spec, found by a search of the subnet and met once more. The
-   * caller closes the sessions.
+   * Searches the subnet for machines that have this cluster's certificates but are not in the spec, and reconnects to them. The caller closes
+   * the sessions.
    */
   async strangers(signal: AbortSignal): Promise<readonly Meeting[]> {
     const sightings = await this.#search.look('thorough', signal);
@@ -222,24 +222,24 @@ export class Reach {
     return this.#candidates(this.#node(name));
   }
 
-  /** Whether a search has met a machine with this cluster's certificates there. */
+  /** Whether a search found a machine with this cluster's certificates at this address. */
   hasSeenConfigAt(address: string): boolean {
     return this.#search.known().some((sighting) => sighting.isSecure && sighting.address === address);
   }
 
-  /** Where the node answered last in this run. */
+  /** The address at which the node last answered in this run. */
   addressOf(name: string): string | undefined {
     return this.#lastAddress.get(name);
   }
 
-  /** How a new connection to the port fares. */
+  /** Probes the port with a new connection. */
   async portState(address: string, port: number, signal: AbortSignal): Promise<PortState> {
     const state = await this.#parts.probe.look(address, port, signal);
     signal.throwIfAborted();
     return state;
   }
 
-  /** The session in use is closed; the next `reach` dials anew. Needed before an apply takes effect. */
+  /** Closes the node's session, so that the next `reach` reconnects. Needed before an apply takes effect. */
   release(name: string): void {
     this.#kept.get(name)?.session.close();
     this.#kept.delete(name);
@@ -277,7 +277,7 @@ export class Reach {
     return [...new Set(all.filter((address) => address !== undefined))];
   }
 
-  /** One cheap call over the session that is open already; none if it was opened this very moment. */
+  /** Checks a kept session with one cheap call, unless it has just been opened. */
   async #probe(name: string, kept: Kept, signal: AbortSignal): Promise<NodeConnection | undefined> {
     const met = this.#justMet.get(name);
     this.#justMet.delete(name);
@@ -309,7 +309,7 @@ export class Reach {
 
   #keep(name: string, connection: OpenConnection): void {
     const { reached, session, identity, talos } = connection;
-    // A search that ended meanwhile may have brought one.
+    // A concurrent search may have stored another session.
     if (this.#kept.get(name)?.session !== session) this.release(name);
     this.#kept.set(name, { mode: reached.kind, address: reached.address, session, identity, talos });
     this.#lastAddress.set(name, reached.address);
@@ -320,9 +320,9 @@ export class Reach {
   }
 
   /**
-   * Keeps the connections to machines of the spec that a search found: a hundred machines need not be contacted twice. Only for machines
-   * that this run reaches for the first time: a session from before an apply may outlive the switch and go on showing maintenance. And only
-   * where the identity alone decides, and no pinned key had to be checked first.
+   * Keeps the sessions that a search opened to the spec's machines, to avoid contacting them twice. Applies only on this run's first contact,
+   * since a session from before an apply may keep reporting maintenance mode. Nodes with a pinned key are skipped, because the search did not
+   * check it.
    */
   #adopt(meetings: readonly Meeting[]): void {
     for (const meeting of meetings) {
@@ -342,14 +342,14 @@ export class Reach {
     signal: AbortSignal,
     isPatient = false,
   ): Promise<NodeConnection> {
-    // Where nothing listened before, a probe of the port is enough to see a change: a reboot is waited for with many attempts, and each
-    // full one costs keys, TLS and a session.
+    // If nothing listened last time, probe only the port. Waiting for a reboot takes many attempts, and a full one costs keys, TLS and a
+    // session.
     const before = this.#dark.get(address);
     if (before !== undefined && !isPatient) {
       const state = await this.#parts.probe.look(address, TALOS_API_PORT, signal);
       signal.throwIfAborted();
       this.#ports.set(address, state);
-      // What it said when its port was still open is out of date.
+      // An error from when the port was still open is stale.
       if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
     }
     const meeting = await this.#meet(node.name, address, signal, isPatient);
@@ -371,7 +371,7 @@ export class Reach {
     );
   }
 
-  /** A config has the cluster's keys: a machine in maintenance must be identified; the right address is not enough. */
+  /** A config contains the cluster's keys, so a machine in maintenance mode must match by identity, pinned key or the file's address. */
   #judge(
     node: MachineSpec,
     mode: 'maintenance' | 'secure',

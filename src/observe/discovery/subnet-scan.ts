@@ -29,12 +29,12 @@ export function isScannable(subnet: string | undefined): subnet is string {
   return 2 ** (32 - ipaddr.IPv4.parseCIDR(subnet)[1]) <= MAX_SCANNED_ADDRESSES;
 }
 
-/** A /16. */
+/** The number of /22 blocks in a /16. */
 const MOST_BLOCKS = 64;
-/** Every look for a missing machine searches these again. */
+/** Kept small, since every search for a missing machine scans these blocks again. */
 const MOST_NEAR_BLOCKS = 4;
 
-/** Where a run looks for the machines of a spec: its subnet, or of a larger one each /22 that has a known address. */
+/** The ranges that a run searches: the whole subnet, or in a large subnet each /22 with a known address. */
 export function nearRanges(cluster: Cluster): readonly string[] {
   const { subnet } = cluster.network;
   const known = knownAddresses(cluster).filter((ip) => isInside(ip, subnet ?? ''));
@@ -49,7 +49,7 @@ export function knownAddresses({ nodes, network, endpoint }: Cluster): readonly 
   return [...nodes.map(wantedIp), network.vip, endpoint.host, network.gateway].filter((ip) => ip !== undefined);
 }
 
-/** An IPv4 subnet in parts that can be searched, at most a /16 in all: first those with a known address, then outwards from them. */
+/** Splits an IPv4 subnet into searchable blocks, at most a /16 in total. Blocks with a known address come first, then their neighbours. */
 export function searchRanges(subnet: string | undefined, known: readonly string[]): readonly string[] {
   if (subnet === undefined || !ipaddr.IPv4.isValidCIDR(subnet)) return [];
   if (isScannable(subnet)) return [subnet];
@@ -58,7 +58,7 @@ export function searchRanges(subnet: string | undefined, known: readonly string[
   const inside = known
     .filter((ip) => isInside(ip, subnet))
     .map((ip) => Math.floor((numberOf(ipaddr.IPv4.parse(ip)) - first) / MAX_SCANNED_ADDRESSES));
-  // Any part of it would be a guess.
+  // Without a known address, any choice of blocks would be a guess.
   if (inside.length === 0 && count > MOST_BLOCKS) return [];
   const starts = inside.length > 0 ? [...new Set(inside)] : [0];
   const outwards = Array.from({ length: MOST_BLOCKS }, (_, distance) =>

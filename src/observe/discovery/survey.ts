@@ -1,4 +1,4 @@
-/** Reads everything from a machine in maintenance mode that its entry in a cluster file is made from. */
+/** Reads the facts needed for a node's entry in the cluster file from a machine in maintenance mode. */
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -21,7 +21,7 @@ import type { MachineIdentity, ObservedDisk } from '../facts/observation.ts';
 
 export interface Survey {
   readonly address: string;
-  /** The network of that address, as the machine has it. */
+  /** The subnet of `address`, as configured on the machine. */
   readonly subnet: string;
   readonly identity: MachineIdentity;
   readonly talos: string;
@@ -108,7 +108,7 @@ function ifServed<Value>(call: Promise<Value>): Promise<Value | undefined> {
   });
 }
 
-/** Where the machine does not tell its architecture: only Talos' arm64 images name this console. */
+/** A fallback if the machine does not report its architecture: only Talos' arm64 images use this console. */
 async function hasArmConsole(session: TalosNodeSession, options: CallOptions): Promise<boolean> {
   return (
     (await ifServed(readOne(session, kernelCmdlineKind, undefined, options)))?.cmdline.includes('ttyAMA0') === true

@@ -1,7 +1,4 @@
-/**
- * How a TCP connection to a port fares: what the scan of a subnet asks, and what tells a firewall from a machine that is off or an
- * address that nobody has.
- */
+/** Probes a TCP port. Used to scan subnets, and to tell a firewall from a powered-off machine or an unused address. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -12,7 +9,7 @@ import { ProxyError } from '../../base/proxy-routes.ts';
 import { fieldsOf } from '../../base/record.ts';
 
 export interface PortProbe {
-  /** Never rejects; `filtered` as well when stopped. `timeoutMs` (default one second) is how long no answer is waited for. */
+  /** Never rejects. Returns `filtered` on abort, or after `timeoutMs` (default one second) without an answer. */
   look(host: string, port: number, signal: AbortSignal, timeoutMs?: number): Promise<PortState>;
 }
 
@@ -50,7 +47,7 @@ export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
   };
 }
 
-/** Some proxies accept a tunnel before they connect, so behind one only an answer in TLS shows an open port. */
+/** Some proxies accept a tunnel before they connect, so behind a proxy only a TLS reply proves that the port is open. */
 async function routedState(proxies: ProxyRoutes, address: SocketAddress, signal: AbortSignal): Promise<PortState> {
   try {
     const socket = await proxies.connect(address, signal);

@@ -1,4 +1,4 @@
-/** Whether a node that was upgraded would still go back to the version before with its next boot. */
+/** Whether an upgraded node would still fall back to its previous version at the next boot. */
 import * as z from 'zod';
 import { defineKind, readAll, type ResourceKind } from '../../talos-api/resources/kind.ts';
 import type { FactReaders } from './fact-reader.ts';
@@ -6,7 +6,7 @@ import { read, unread, type Fact } from './observation.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 
-/** Holds the boot entry of before (siderolabs/talos pkg/machinery/meta, Upgrade). */
+/** The META key that holds the previous boot entry (siderolabs/talos pkg/machinery/meta, Upgrade). */
 const UPGRADE_KEY = 6;
 
 export const metaKeyKind: ResourceKind<{ readonly key: number; readonly value: string }> = defineKind({

@@ -15,8 +15,8 @@ export async function readBootstrapManifests(
 }
 
 /**
- * The manifests that Talos brings itself, by id: `10-kube-proxy`. Inline and extra manifests are left out, because they often hold objects that
- * are meant to go, such as the Job that installs a CNI.
+ * Talos' built-in manifests, keyed by id such as `10-kube-proxy`. Inline and extra manifests are left out, because they often hold temporary
+ * objects, such as a CNI install Job.
  */
 export async function readBuiltInManifests(
   session: Pick<ResourceCalls, 'listResources'>,

@@ -26,7 +26,7 @@ export const bundleMatchFact: FactReaders<'bundleMatch'> = {
   },
 };
 
-/** `configs` are the running and the staged one: a rotation stages some secrets first. `wanted` is the config from the cluster file. */
+/** `configs` holds the running and the staged config, since a rotation stages some secrets first. `wanted` is rendered from the cluster file. */
 export function matchBundle(
   configs: readonly string[],
   bundle: SecretsBundle,

@@ -2,7 +2,7 @@
 import { optional } from '../../base/record.ts';
 import { SECRET_NAMES, type SecretName, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 
-/** One node's config against the bundle. A secret that the node does not hold, or that a patch sets, is in neither list. */
+/** The result of comparing one node's config with the bundle. A secret that the node lacks, or that a patch sets, is in neither list. */
 export interface BundleMatch {
   readonly same: readonly SecretName[];
   readonly different: readonly SecretName[];
@@ -14,7 +14,7 @@ export interface SecretState {
   readonly name: SecretName;
   /** `unknown`: no node that holds this secret was read. */
   readonly state: 'current' | 'in-rotation' | 'outdated' | 'unknown';
-  /** The nodes that show it to be outdated. */
+  /** The nodes that use a different value. */
   readonly differsOn: readonly string[];
 }
 
@@ -22,7 +22,7 @@ export interface BundleState {
   /** The bundle's path, as the cluster file has it. */
   readonly file: string;
   readonly secrets: readonly SecretState[];
-  /** The word after `ichor rotate`, if the bundle holds an unfinished rotation. */
+  /** The `ichor rotate` argument of an unfinished rotation in the bundle. */
   readonly rotation?: string;
   /** The newest copy that a rotation has kept on this computer. Only looked up for an outdated bundle. */
   readonly copy?: string;
@@ -40,7 +40,7 @@ export function judgeBundle(file: string, bundle: SecretsBundle, witnesses: read
   const rotation = bundle.ichor?.rotation;
   const secrets = SECRET_NAMES.map((name): SecretState => {
     const holders = witnesses.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
-    // A worker with another secret than the control planes is itself wrong.
+    // Control planes take precedence: if only a worker differs, the worker is wrong.
     const planes = holders.filter(({ isControlPlane }) => isControlPlane);
     const differing = (planes.length > 0 ? planes : holders).filter(({ match }) => match?.different.includes(name));
     const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(witnesses) : [])].map(({ node }) => node);
@@ -52,8 +52,8 @@ export function judgeBundle(file: string, bundle: SecretsBundle, witnesses: read
 }
 
 /**
- * The control planes whose refusal is the bundle's fault. If another control plane accepts the bundle, they belong to another cluster,
- * unless that one already trusts a further CA: then somebody else's rotation is halfway.
+ * The control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones belong to
+ * another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half done.
  */
 function lockedOut(witnesses: readonly BundleWitness[]): readonly BundleWitness[] {
   const planes = witnesses.filter(({ isControlPlane }) => isControlPlane);

@@ -1,4 +1,4 @@
-/** What of a node's config matters to another version of Talos. */
+/** Reads the aspects of a node's config that matter when changing the Talos version. */
 import { parseInstallerImage } from '../../images/urls.ts';
 import { fieldsOf, textField } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';

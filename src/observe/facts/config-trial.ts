@@ -1,4 +1,4 @@
-/** Whether a node only tries the config that it runs, and how a step sees that it has fallen back. */
+/** Detects whether a node runs its config in try mode, and whether it has reverted. */
 import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { wantedForm } from './config.ts';
 import type { FactReaders } from './fact-reader.ts';
@@ -17,9 +17,9 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 
 export interface ConfigTrial {
   readonly isTried: boolean;
-  /** Everything in the tried config is as the file wants it. */
+  /** True if every tried change matches the cluster file. */
   readonly isWanted: boolean;
-  /** Changes of its running config since it booted, the way back from a try included. */
+  /** The number of config changes since boot, including reverts from try mode. */
   readonly changes: number;
 }
 
@@ -47,7 +47,7 @@ function triesWanted(
   );
 }
 
-/** Places are lists of keys, written as JSON. */
+/** Both arguments are key paths, encoded as JSON arrays. */
 function isPartOf(place: string, whole: string): boolean {
   return place === whole || place.startsWith(`${whole.slice(0, -1)},`);
 }
@@ -56,12 +56,12 @@ export function triesConfig(node: NodeObservation | undefined): boolean {
   return node !== undefined && valueOf(node.facts.configTrial)?.isTried === true;
 }
 
-/** It tries what the file says, for this run or for one that has ended before it was decided. */
+/** True if the node runs the file's config in try mode, whether sent by this run or by an interrupted one. */
 export function triesWantedConfig(node: NodeObservation | undefined): boolean {
   return triesConfig(node) && node !== undefined && valueOf(node.facts.configTrial)?.isWanted === true;
 }
 
-/** Its running config has changed since this run made its call. */
+/** Whether the node's running config has changed since this run's call. */
 export function hasChangedConfig(node: NodeObservation, before: Observation | undefined): boolean {
   const earlier = before === undefined ? undefined : nodeIn(before, node.node);
   const was = earlier === undefined ? undefined : valueOf(earlier.facts.configTrial);

@@ -1,4 +1,4 @@
-/** Compares the machine config that a node runs with the rendered one. The observation holds no text of it. */
+/** Compares a node's running machine config with the rendered one. The observation contains no config text. */
 import { once } from '../../base/once.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
@@ -40,17 +40,17 @@ import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 
 export interface ConfigReading {
-  /** Of the node, with prefix lengths; only asked where etcd's subnets differ. */
+  /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
   readonly addresses?: () => Promise<readonly string[]>;
   readonly wanted: WantedConfig;
   readonly digest: Digest;
-  /** The version that the node runs; only asked where the configs differ. */
+  /** The node's Talos version. Called only if the configs differ. */
   readonly talos: () => Promise<string>;
-  /** Whether the node has what the held-back parts of its config need; only asked where it runs without them. */
+  /** Whether the node meets the prerequisites of its held-back config parts. Called only if it runs without them. */
   readonly isOpen?: () => Promise<boolean>;
-  /** Of the machine; asked in the same case. Without them, a link counts only in the words of the config. */
+  /** The machine's links. Called only if the configs differ. Without them, link selectors are compared literally. */
   readonly links?: () => Promise<readonly MachineLink[]>;
-  /** Nothing ever reads what its config says about an install or Talos' own partitions. */
+  /** A container ignores the settings for the install and for Talos' own partitions. */
   readonly isContainer?: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function readConfig(
   if (held === undefined) return undefined;
   const rebuiltFor = rebuildScopeIn(held.active.text);
   if (rebuiltFor === undefined) return compareHeld(session, held, reading, options);
-  // The mark is no setting.
+  // The rebuild mark is not a setting, so leave it out of the comparison.
   const active = { ...held.active, text: withoutRebuildMark(held.active.text) };
   const persistent = held.persistent && { ...held.persistent, text: withoutRebuildMark(held.persistent.text) };
   return {
@@ -86,7 +86,7 @@ async function compareHeld(
   const { gates = [] } = whole;
   const parts =
     gates.length > 0 && gates.every(({ part }) => active.includes(part)) ? { hasHeldParts: true as const } : {};
-  // The usual case, and parsing is most of the work of looking at a hundred nodes.
+  // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
     const unwanted = await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks });
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
@@ -125,8 +125,8 @@ function isOfDisk({ document, path }: SettingDifference): boolean {
 }
 
 /**
- * In the documents of 1.14 an older config lacks what new machines get there. The file does not ask for that, and some of it changes how the node
- * works, such as the mount options of EPHEMERAL.
+ * An older config, rewritten to the 1.14 format, lacks the default documents of new machines. The cluster file does not ask for them, and some
+ * change behaviour, such as EPHEMERAL's mount options.
  */
 export function ofRewritten(
   differences: readonly ConfigDifference[],
@@ -147,7 +147,7 @@ interface StoredReading extends Omit<ConfigReading, 'links'> {
   readonly links: ConfigReading['links'] | undefined;
 }
 
-/** A config that is only tried goes by itself. */
+/** Compares the config stored for the next boot. Skipped in try mode, which reverts by itself. */
 async function storedParts(
   held: HeldMachineConfigs,
   { wanted, running, digest, talos, links }: StoredReading,
@@ -169,7 +169,7 @@ async function storedParts(
   return unwanted.length > 0 ? { unwantedStored: all } : { wantedStored: all };
 }
 
-/** The wanted config in the words in which the running one is written: what a change of it is taken from. */
+/** The wanted config in the running config's format. Changes are taken from this form. */
 export function wantedForm(running: string, wanted: WantedConfig, links: readonly MachineLink[]): string {
   const nearer = nearerForm(running, wanted);
   return running === nearer.config ? nearer.config : nearestComparison(running, nearer, links).config;
@@ -215,13 +215,13 @@ function named(differences: readonly SettingDifference[], naming: Naming): reado
   return all;
 }
 
-/** How the node's config is compared: in its own words, with the nearer form of the wanted one. */
+/** The two sides of a comparison: the node's config, and the closest variant of the wanted one. */
 interface Forms {
   readonly running: string;
   readonly nearer: WantedConfig;
 }
 
-/** A run looks at each node over and over, and its config seldom changes: the last result for each wanted config is kept. */
+/** Caches the last result per wanted config: a run polls each node often, and its config seldom changes. */
 const lastForms = new WeakMap<WantedConfig, Forms & { readonly of: string }>();
 
 function formsOf(whole: WantedConfig, active: string): Forms {
@@ -235,7 +235,7 @@ function formsOf(whole: WantedConfig, active: string): Forms {
 
 interface Digested {
   readonly running: string;
-  /** The form of the wanted one. */
+  /** The chosen variant of the wanted config. */
   readonly config: string;
   readonly digest: Digest;
 }
@@ -272,7 +272,7 @@ function nearestComparison(running: string, wanted: WantedConfig, links: readonl
   return comparison;
 }
 
-/** In the words in which the node's config is written: those of the Talos that it first came up with. */
+/** Compares in the node's own config format, which is that of the Talos version it was first installed with. */
 function compareForms(
   running: string,
   { config, ephemeral = [], older }: WantedConfig,
@@ -288,7 +288,7 @@ function compareForms(
   };
   let nearest = compare(config);
   if (weightOf(nearest) === 0) return nearest;
-  // What was edited is in neither form, or not on the node: only the words of the forms decide how many settings they share with it.
+  // Pick the format that shares the most setting paths with the node. Edits do not skew this: they are in neither format, or not on the node.
   const places = new Set(placesIn(running));
   const shared = ({ config: form }: Comparison): number => placesIn(form).filter((place) => places.has(place)).length;
   for (const form of older?.(running) ?? []) {
@@ -299,7 +299,7 @@ function compareForms(
   return nearest;
 }
 
-/** Other words for the same show in documents that only one side has. */
+/** Documents that only one side has weigh most, since they indicate a different config format. */
 function weightOf({ differences }: Comparison): number {
   const counting = differences.filter(({ isInert }) => isInert !== true);
   const documents = counting.filter(({ path }) => path === '');
@@ -308,7 +308,7 @@ function weightOf({ differences }: Comparison): number {
 
 const DOCUMENT_WEIGHT = 1_000;
 
-/** Values that Talos treats the same are no difference, even if another tool has written them in another form. */
+/** Drops differences between values that Talos treats as equal, such as another tool's spelling. */
 function withoutSameMeaning(
   differences: readonly SettingDifference[],
   running: string,
@@ -341,7 +341,7 @@ function isOrderOfNames({ path, from = '', to = '' }: SettingDifference): boolea
 }
 
 /**
- * Ichor writes every name into both certificates, and other tools do not. So only a name counts that the running config has in no
+ * Ichor writes every name into both certificates, and other tools do not. So a name is new only if the running config has it in no
  * certificate, and not as its endpoint or VIP.
  */
 function hasNewName(list: string, running: string): boolean {
