@@ -1,7 +1,4 @@
-/**
- * Live commands to a running simulation, one JSON object a line: what happens to a machine or its calls while others look on, and what
- * the world is like. Each command is answered with one JSON object.
- */
+/** Control commands for a running simulation, which inject faults and inspect its state. Each command and each reply is one line of JSON. */
 import * as z from 'zod';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { parseFaultScript } from './fault-script.ts';
@@ -46,9 +43,9 @@ const machineFault = z.discriminatedUnion('kind', [
 const command = z.union([
   z.strictObject({ machine: z.string(), fault: machineFault }),
   z.strictObject({ machine: z.string(), power: z.enum(['on', 'off']) }),
-  /** One rule of a fault script, checked as such. */
+  /** One fault script rule, validated later by the script parser. */
   z.strictObject({ rule: z.unknown() }),
-  /** A Node changed behind the back of its machine. */
+  /** An edit to a Node that does not come from its machine. */
   z.strictObject({ node: z.string(), patch: nodePatch, manager: z.string() }),
   z.strictObject({ do: z.enum(['release', 'clear', 'inspect', 'install-cni', 'settle']) }),
 ]);
@@ -59,13 +56,13 @@ export type ControlAnswer =
 
 export interface WorldState {
   readonly machines: readonly MachineSummary[];
-  /** How many etcd clusters were ever born; more than one is a split. */
+  /** How many etcd clusters were ever bootstrapped. More than one means a split. */
   readonly etcdBirths: number;
   /** `machine method` → how often it was called. */
   readonly calls: Readonly<Record<string, number>>;
 }
 
-/** One of each kind, for error texts. */
+/** One example of each command, for error messages. */
 const EXAMPLES: readonly string[] = [
   '{"machine":"cp-1","fault":{"kind":"silent"}}',
   '{"machine":"cp-1","power":"off"}',
@@ -74,7 +71,7 @@ const EXAMPLES: readonly string[] = [
   '{"do":"inspect"}',
 ];
 
-/** Never throws: what cannot be done is said in the answer. */
+/** Never throws: errors are returned in the answer. */
 export async function runControl(simulation: Simulation, line: string, signal?: AbortSignal): Promise<ControlAnswer> {
   try {
     return await obey(simulation, command.parse(JSON.parse(line)), signal);

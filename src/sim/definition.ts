@@ -17,18 +17,18 @@ export interface DiskDefinition {
   readonly rotational?: boolean;
   readonly readonly?: boolean;
   readonly cdrom?: boolean;
-  /** Names below /dev/disk besides those that follow from its serial number and the like. */
+  /** Extra symlinks below /dev/disk, besides those derived from the serial number and other ids. */
   readonly links?: readonly string[];
-  /** Its content before the machine is first switched on; absent: it is blank. */
+  /** The disk's content before the first boot. Absent for a blank disk. */
   readonly holds?: DiskHolding;
-  /** Time after a boot until Talos has read its content; absent: it is read before the machine can be reached. */
+  /** How long after a boot Talos takes to probe the disk. If absent, probing ends before the machine is reachable. */
   readonly probeMs?: number;
 }
 
 /** Content that another system left on a disk. */
 export type DiskHolding =
   | { readonly kind: 'lvm' | 'ceph' | 'zfs' | 'windows' | 'linux' | 'mbr' }
-  /** The machine boots from it. `config` is in its STATE; without one it comes up in maintenance, but installed. */
+  /** A bootable Talos installation with `config` in STATE. Without a config, it boots into maintenance mode. */
   | { readonly kind: 'talos'; readonly talos?: string; readonly config?: string };
 
 export interface LinkDefinition {
@@ -46,7 +46,7 @@ export interface LinkDefinition {
 
 /** An address that a link has without any machine config: a lease, or one from the platform or META (0xa). */
 export interface InitialAddress {
-  /** From META or a cloud-init drive: its gateway stays, whatever the config says. */
+  /** True if the address comes from META or a cloud-init drive. Its gateway then stays regardless of the config. */
   readonly isOfPlatform?: boolean;
   readonly link?: string;
   readonly kind: 'dhcp' | 'static';
@@ -76,22 +76,22 @@ export interface DeviceDefinition {
   readonly productId: string;
   readonly classId: string;
   readonly driver: string;
-  /** The extension with the driver, or its firmware. Absent: the base image has everything that it needs. */
+  /** The extension that provides the driver or firmware. Absent if the base image suffices. */
   readonly extension?: string;
-  /** The base image has the driver, which asks for this file of the extension. */
+  /** The firmware file that the base image's driver needs from the extension. */
   readonly firmware?: string;
-  /** Nothing but `machine.kernel.modules` loads its driver. */
+  /** True if the driver loads only when listed in `machine.kernel.modules`. */
   readonly isListedOnly?: boolean;
-  /** Files below /dev, /proc or /run that show it at work. */
+  /** Files below /dev, /proc or /run that exist once the device works. */
   readonly files?: readonly string[];
 }
 
 /** `network`: a real boot server is asked by DHCP. */
 export type BootSource = 'disk' | 'media' | 'network';
 
-/** A network that reaches the machine's ports besides those of its first config, so that the machine can be moved to it. */
+/** An extra network on the machine's ports, beyond those in its first config, to which the machine can be moved. */
 export interface NetworkDefinition {
-  /** Absent: without a tag. */
+  /** Absent for an untagged network. */
   readonly vlan?: number;
   readonly subnet: string;
   readonly gateway?: string;
@@ -111,10 +111,10 @@ export interface MachineDefinition {
   readonly arch: 'amd64' | 'arm64';
   /** Talos' platform: metal, nocloud, … */
   readonly platform: string;
-  /** What the machine boots when its disk does not; absent: nothing to boot. */
+  /** The image on the machine's boot medium, if it has one. */
   readonly media?: BootImage;
   readonly bootOrder: readonly BootSource[];
-  /** False: its reboots go through the firmware. */
+  /** If false, every reboot goes through the firmware. */
   readonly canKexec?: boolean;
   /** Arguments that a boot server adds to the image's own: `talos.config=…`. They are not stored on the disk. */
   readonly commandLine?: readonly string[];
@@ -122,7 +122,7 @@ export interface MachineDefinition {
   readonly networks?: readonly NetworkDefinition[];
   /** False: the virtual machine has no device for its guest agent. */
   readonly hasGuestAgent?: boolean;
-  /** The hypervisor gives its processor's own virtualisation on. */
+  /** True if the hypervisor exposes the CPU's virtualisation features to the guest. */
   readonly hasNestedVirtualization?: boolean;
   /** META values written before the first boot, by key (`0x0a`). */
   readonly meta?: Readonly<Record<string, string>>;

@@ -1,7 +1,4 @@
-/**
- * The PCI devices of an invented machine: one that fits each hardware name of its spec. They are invented too, and used by the simulator
- * alone.
- */
+/** Made-up PCI devices for simulated machines, one for each hardware name in the spec. */
 import type { DeviceDefinition } from './definition.ts';
 
 type Device = Omit<DeviceDefinition, 'address'>;
@@ -16,7 +13,7 @@ const amdGpu = (productId: string, classId = '0300'): Device => ({
   extension: 'amdgpu',
   files: AMD_FILES,
 });
-/** From Turing on, the modules of every extension drive it, open or proprietary; `extension` is for cards that only one of them drives. */
+/** Cards since Turing work with every NVIDIA extension, open or proprietary. Pass `extension` for a card that needs a specific one. */
 const nvidia = (productId: string, extension?: string): Device => ({
   vendorId: '10de',
   productId,
@@ -128,7 +125,7 @@ const DEVICES: Readonly<Record<string, Device>> = {
   },
 };
 
-/** In the order of the names; one for each name that means a device. */
+/** One device for each hardware name that has one, in the same order. */
 export function devicesFor(hardware: readonly string[]): readonly DeviceDefinition[] {
   const devices = hardware.flatMap((name) => DEVICES[name] ?? []);
   return devices.map((device, index) => ({ address: `0000:c${(index + 1).toString(16)}:00.0`, ...device }));

@@ -1,4 +1,4 @@
-/** Fault scripts as people write them: JSON, checked when they are read. */
+/** Parses and validates JSON fault scripts. */
 import * as z from 'zod';
 import type { FaultScript } from './faults.ts';
 import { REFUSAL_CODES } from './machine/refusal.ts';
@@ -25,7 +25,7 @@ const script = z.array(
   }),
 );
 
-/** Throws an error that says what is wrong where. */
+/** Throws an error that names each invalid field. */
 export function parseFaultScript(value: unknown): FaultScript {
   const result = script.safeParse(value);
   if (!result.success) throw new Error(z.prettifyError(result.error));

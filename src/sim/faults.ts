@@ -1,6 +1,6 @@
 /**
- * Faults as data. A script names the calls that are disturbed and the kind of fault; a fault of a whole machine (power, disk, address,
- * clock) is a `MachineFault`. Both transports ask the book before and after every call.
+ * Fault injection. A script lists which calls fail and how; a `MachineFault` affects a whole machine (power, disk, address, clock). Both
+ * transports consult the `FaultBook` before and after every call.
  */
 import type { ContainerChange } from './machine/container.ts';
 import type { RefusalCode } from './machine/refusal.ts';
@@ -8,7 +8,7 @@ import type { RefusalCode } from './machine/refusal.ts';
 export type CallFault =
   /** The answer comes late. */
   | { readonly kind: 'slow'; readonly ms: number }
-  /** The connection is taken and nothing is ever answered; no reset. The call has no effect. */
+  /** The connection is accepted but never answered or reset. The call has no effect. */
   | { readonly kind: 'silent' }
   /** The call takes effect and the reply is held back until `release`, or for ever. */
   | { readonly kind: 'reply-held' }
@@ -16,9 +16,9 @@ export type CallFault =
   | { readonly kind: 'reply-lost' }
   /** The connection breaks before the call takes effect. */
   | { readonly kind: 'broken' }
-  /** A stream ends after so many messages as if the server had been killed. */
+  /** The stream breaks after `afterMessages`, as if the server had been killed. */
   | { readonly kind: 'cut-stream'; readonly afterMessages: number }
-  /** A stream ends after so many messages with status OK, as Talos ends one whose source has failed. */
+  /** The stream ends with status OK after `afterMessages`, as it does in Talos when its source fails. */
   | { readonly kind: 'end-stream'; readonly afterMessages: number }
   | { readonly kind: 'refused'; readonly code: RefusalCode; readonly message: string };
 
@@ -35,14 +35,14 @@ export interface FaultRule {
 export type FaultScript = readonly FaultRule[];
 
 export type MachineFault =
-  /** Power cut without any goodbye. */
+  /** A sudden power cut. */
   | { readonly kind: 'dead' }
-  /** Every connection is taken, none is answered, until `heal`. */
+  /** Connections are accepted but never answered, until `heal`. */
   | { readonly kind: 'silent' }
   | { readonly kind: 'heal' }
   /** machined dies and the kernel restarts, streams break. */
   | { readonly kind: 'restart' }
-  /** The API shows a certificate of an authority that nobody knows. */
+  /** The API presents a certificate from an unknown CA. */
   | { readonly kind: 'wrong-certificate' }
   | { readonly kind: 'clock-skew'; readonly ms: number }
   | { readonly kind: 'disk-missing'; readonly disk: string }
@@ -52,26 +52,26 @@ export type MachineFault =
   | { readonly kind: 'zero-offsets' }
   /** The installer cannot be pulled, or ends with an error: `task "upgrade" failed: exit code 1`. */
   | { readonly kind: 'install-fails'; readonly message: string }
-  /** In the boot of this Talos a file of the config cannot be written; until the machine heals. */
+  /** Booting this Talos version fails to write a file from the config, until the machine heals. */
   | { readonly kind: 'boot-fails'; readonly talos: string; readonly message: string }
   /**
-   * Somebody at the console boots it anew and takes an entry of Talos' boot menu: `reset` wipes the system disk
-   * (`talos.experimental.wipe=system`), `reset-maintenance` STATE and EPHEMERAL only.
+   * A user reboots at the console and picks a Talos boot menu entry. `reset` wipes the system disk (`talos.experimental.wipe=system`);
+   * `reset-maintenance` wipes only STATE and EPHEMERAL.
    */
   | { readonly kind: 'boot-entry'; readonly entry: 'reset' | 'reset-maintenance' }
-  /** Its runtime stops a container and makes it anew, with other contents. It stays stopped until it is powered on. */
+  /** The container is stopped and recreated with different contents. It stays stopped until it is powered on. */
   | ({ readonly kind: 'recreate' } & ContainerChange)
-  /** The database of the machine's cluster has grown or shrunk: the size of each member's file, and how much of it is in use. */
-  /** Its member of etcd raises the alarm CORRUPT. */
+  /** The machine's etcd member raises the CORRUPT alarm. */
   | { readonly kind: 'etcd-corrupt' }
+  /** Sets the size of each etcd member's database file, and how much of it is in use. */
   | { readonly kind: 'etcd-size'; readonly fileBytes: number; readonly usedBytes: number }
-  /** This time server does not answer the machine. A boot with no other one waits until the config names another. */
+  /** This time server stops answering the machine. If it is the only one, a boot waits until the config names another. */
   | { readonly kind: 'time-server-silent'; readonly server: string }
   /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
   | { readonly kind: 'keys-unavailable' }
   /** The machine accepts and shows a new config, and runs the old one until it boots or heals, as when its controllers fail. */
   | { readonly kind: 'config-ignored' }
-  /** The kernel says this line, at every boot. */
+  /** The kernel logs this line at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
   /** Images fill EPHEMERAL: those that no container uses, and one that is being pulled. */
   | {
@@ -79,7 +79,7 @@ export type MachineFault =
       readonly unusedBytes?: number | undefined;
       readonly pulling?: { readonly image: string; readonly sizeBytes: number } | undefined;
     }
-  /** etcd's image cannot be pulled: no registry has one whose name begins so, or the mirror with this endpoint refuses connections. */
+  /** etcd's image cannot be pulled. `image` is the prefix of a missing image's name, or the endpoint of a mirror that refuses connections. */
   | { readonly kind: 'image-missing'; readonly image: string }
   /** Somebody writes a file below /var, as a pod with a hostPath does. */
   | { readonly kind: 'file'; readonly path: string }
@@ -90,21 +90,21 @@ export interface FaultBook {
   /** Counts the call and returns its fault. */
   next(machine: string, method: string): CallFault | undefined;
   add(rule: FaultRule): void;
-  /** Forgets all rules and lets held replies go. */
+  /** Removes all rules and releases held replies. */
   clear(): void;
-  /** Lets go of replies that are held back now. */
+  /** Releases the replies that are currently held. */
   release(): void;
   /** Resolves at the next `release` or `clear`, or when the signal aborts. */
   untilReleased(signal: AbortSignal): Promise<void>;
   /** Calls that took place, for tests: `machine method` and how often. */
   readonly calls: ReadonlyMap<string, number>;
-  /** Calls back when a fault affects a call: before its effect, or after it where the fault is about the reply. */
+  /** Notifies when a fault hits a call: before the call takes effect, or afterwards for reply faults. */
   onHit(listener: (hit: FaultHit) => void): () => void;
   /** Called by the transport that applies a fault of the reply, once the call has had its effect. */
   announce(hit: FaultHit): void;
 }
 
-/** A call that a rule disturbs. */
+/** A call that matched a fault rule. */
 export interface FaultHit {
   readonly machine: string;
   readonly method: string;

@@ -1,6 +1,6 @@
 /**
- * Invents machines that fit a spec: the MACs, UUIDs and serials that it names, disks that its selectors find with room for its volumes, and for
- * VMs the hardware that it declares. What the spec leaves open is made up from the node's name, the same every time.
+ * Generates machines that fit a spec: its MACs, UUIDs and serials, disks that match its selectors and hold its volumes, and the declared VM
+ * hardware. Unspecified values are derived deterministically from the node's name.
  */
 import type { Schematic } from '../talos/schematic/schematic.ts';
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from './definition.ts';
@@ -14,9 +14,9 @@ import type { InstallTarget } from '../talos/effective/storage.ts';
 import { seededBytes, seededUuid } from './seeded.ts';
 
 export interface MachinesOptions {
-  /** The content of each node's boot image; when absent, only the parts that are written by hand. */
+  /** The content of each node's boot image. If absent, only the spec's explicit image settings are used. */
   readonly imageOf?: (node: NodeSpec) => NodeImage;
-  /** Where each node's config installs to: a patch may name the disk. */
+  /** The install disk in each node's rendered config, which a patch may set. */
   readonly installOf?: (node: NodeSpec) => InstallTarget | undefined;
   readonly seed?: string;
 }
@@ -31,7 +31,7 @@ export interface NodeImage {
 const GIB = 2 ** 30;
 const DEFAULT_DISK_BYTES = 256 * GIB;
 
-/** One machine per node, called like it, switched off, with nothing on its disks and the node's image to boot. */
+/** One machine per node, with the node's name and boot image, powered off and with blank disks. */
 export function machinesFor(cluster: Cluster, options: MachinesOptions = {}): readonly MachineDefinition[] {
   const seed = options.seed ?? cluster.name;
   return cluster.nodes.map((node, index) =>
@@ -88,14 +88,14 @@ function machineFor(cluster: Cluster, node: NodeSpec, place: MachineOptions): Ma
   return node.platform === 'container' ? asContainer(machine, node) : machine;
 }
 
-/** It runs the plain release, has no hardware, and gets its address from its runtime. */
+/** A container runs the plain release, has no hardware, and gets its address from its runtime. */
 function asContainer(machine: MachineDefinition, { talos, address }: NodeSpec): MachineDefinition {
   const ip = address.kind === 'dhcp' ? {} : { ip: address.ip };
   const addresses = machine.addresses.map((initial) => ({ ...initial, ...ip, kind: 'static' as const }));
   return { ...machine, devices: [], disks: [], media: { talos }, addresses };
 }
 
-/** The hardware that a feature of the node is about. */
+/** The hardware that a feature implies for the node. */
 function hardwareOf({ name, nodes }: Feature, node: NodeSpec): readonly string[] {
   if (!nodes.includes(node.name)) return [];
   return name === 'nvidia' ? ['nvidia-production'] : name === 'amd-gpu' || name === 'zfs' ? [name] : [];
@@ -139,7 +139,7 @@ function memberNames(part: Readonly<Record<string, unknown>> | undefined): reado
   return Array.isArray(members) ? members.filter((name): name is string => typeof name === 'string') : [];
 }
 
-/** Where the machine answers before it has a config: the address that it is to keep where the image or a reservation gives it, else a lease. */
+/** The machine's address before it has a config: its final address if the image or a reservation provides that, otherwise a DHCP lease. */
 function initialAddress(
   cluster: Cluster,
   node: NodeSpec,
@@ -167,10 +167,10 @@ function initialAddress(
   };
 }
 
-/** DHCP servers hand out addresses near the ones they know; no wider than a /22, which is what a search of the network covers. */
+/** Leases stay within a /22 around the known addresses, which is the range that a network scan covers. */
 const LEASE_PREFIX = 22;
 
-/** An address near the wanted ones that the spec does not use. */
+/** Picks an unused address near the ones in the spec. */
 function freeAddress(cluster: Cluster, base: string, prefix: number, { index }: MachineOptions): string {
   const wanted = cluster.nodes.flatMap((node) => (node.address.kind === 'dhcp' ? [] : node.address.ip));
   const taken = new Set([cluster.network.gateway, cluster.network.vip, cluster.endpoint.host, ...wanted]);
@@ -237,7 +237,7 @@ function isFor(disk: DiskDefinition, selector: DiskSelector): boolean {
   );
 }
 
-/** A device or a link, where the selector says one. */
+/** The device path or symlink that the selector names, if any. */
 function pathIn({ name, match }: DiskSelector): string | undefined {
   return name ?? (match === undefined ? undefined : diskPathOf(match));
 }
@@ -290,7 +290,7 @@ function virtioScsiDisk(name: string, link: string, bytes: number): DiskDefiniti
   };
 }
 
-/** The path of a virtio disk names its bus: it is what tells it apart for the legacy selector, which knows no such type. */
+/** The legacy selector has no virtio type, so it can recognise a virtio disk only by its bus path. */
 function busPathOf(selector: DiskSelector, transport: string, number: number): Pick<DiskDefinition, 'busPath'> {
   if (selector.busPath !== undefined) return { busPath: fill(selector.busPath) ?? '' };
   return transport === 'virtio' ? { busPath: `/pci0000:00/0000:00:0${5 + number}.0/virtio${1 + number}` } : {};
@@ -339,7 +339,7 @@ function sizeOf(value: unknown): number | undefined {
   return match === null || unit === undefined ? undefined : Number(match[1]) * unit;
 }
 
-/** A value that a glob of Talos matches. */
+/** Returns a value that matches the glob pattern. */
 function fill(pattern: string | undefined): string | undefined {
   return pattern?.replaceAll('*', '');
 }
@@ -348,7 +348,7 @@ function hex(seed: string, purpose: string, bytes: number): string {
   return Buffer.from(seededBytes(seed, purpose, bytes)).toString('hex');
 }
 
-/** Locally administered, so that it belongs to no vendor. */
+/** A locally administered MAC, which belongs to no vendor. */
 function inventedMac(seed: string, purpose: string): string {
   const tail =
     Buffer.from(seededBytes(seed, purpose, 5))

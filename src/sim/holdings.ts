@@ -1,10 +1,10 @@
-/** The content of simulated disks before their machine is first switched on, as people write it: `worker-1=ceph`, `cp-1/sda=talos`. */
+/** Parses and applies the initial contents of simulated disks, given as `worker-1=ceph` or `cp-1/sda=talos`. */
 import { IchorError } from '../base/errors.ts';
 import type { DiskHolding, MachineDefinition } from './definition.ts';
 
 const HOLDING_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr'] as const;
 
-/** For the first disk unless one is named. `talosConfig` is in the STATE of a disk that has another cluster's Talos. */
+/** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
 export function withHoldings(
   machines: readonly MachineDefinition[],
   holdings: readonly string[],

@@ -1,4 +1,4 @@
-/** The next work of each simulated machine. A turn changes the work of its own machine only, so the others are not looked at again. */
+/** Tracks the next due job of each simulated machine. A turn changes only its own machine's jobs, so the others need no rescan. */
 import type { Machine } from './machine/state.ts';
 
 export interface DueJob {
@@ -16,7 +16,7 @@ export class JobQueue {
     else this.#firstOf.set(machine, first);
   }
 
-  /** In an order that does not depend on how the state came about. */
+  /** The earliest job. Ties are broken by name, so the order is deterministic. */
   next(): DueJob | undefined {
     return firstOf(this.#firstOf.values());
   }

@@ -1,11 +1,11 @@
 /**
- * How long things take on a simulated machine, in milliseconds of its own time: one table, scriptable as a whole. The defaults are those of
- * a small server with an SSD and a fair line; where a real node was measured the source is named.
+ * How long each step takes on a simulated machine, in simulated milliseconds. The defaults model a small server with an SSD and a decent
+ * connection. Values measured on a real node say so.
  */
 export interface Latencies {
   /** Power to the first line of the kernel. */
   readonly firmware: number;
-  /** Kernel and initramfs to machined; after a kexec only this passes. */
+  /** From kernel start to machined. After a kexec, this is the only boot delay. */
   readonly kernel: number;
   /** From the end of an install to the next kernel, by kexec. */
   readonly kexec: number;
@@ -13,13 +13,13 @@ export interface Latencies {
   readonly loadConfig: number;
   /** From a config that was found at boot to the secured API. */
   readonly secureApi: number;
-  /** trustd of a control plane, which signs the workers' certificates. */
+  /** Startup of a control plane's trustd, which signs the workers' certificates. */
   readonly trustd: number;
   /** Pull of the installer image. */
   readonly installerPull: number;
   /** The installer writing the disk. */
   readonly install: number;
-  /** Evicting the pods of a node that is taken away; Talos gives it 5 minutes at most. */
+  /** Draining a node. Talos allows at most 5 minutes. */
   readonly drain: number;
   /** Services stopping at a reboot, shutdown or reset (cri alone takes 7 s). */
   readonly stop: number;
@@ -27,7 +27,7 @@ export interface Latencies {
   readonly apiGone: number;
   /** Wiping the partitions of a reset. */
   readonly wipe: number;
-  /** Making, growing and formatting the volumes that a config asks for. */
+  /** Creating, growing and formatting the configured volumes. */
   readonly volume: number;
   /** The CRI containerd becoming healthy (measured 1 s). */
   readonly cri: number;
@@ -37,25 +37,25 @@ export interface Latencies {
   readonly etcdPull: number;
   /** etcd process to its first answer (measured 1 s). */
   readonly etcdStart: number;
-  /** etcd answering to the service healthy and EtcdMembers present (measured 4 s more). */
+  /** From etcd's first answer until the service is healthy and EtcdMembers exists (measured 4 s). */
   readonly etcdHealth: number;
   /** Until a second Bootstrap is AlreadyExists instead of OK (measured 1 s). */
   readonly etcdDirectory: number;
   /** From a running etcd elsewhere to the member being added as a learner (measured 1.6 s). */
   readonly etcdJoin: number;
   readonly staticPodPull: number;
-  /** From a changed static pod to the end of its old container: the kubelet asks Talos for them every 20 s (measured 5 to 25 s). */
+  /** From a static pod change until its old container stops. The kubelet polls Talos every 20 s (measured 5 to 25 s). */
   readonly podSync: number;
   /** kube-apiserver process to /readyz. */
   readonly apiServer: number;
   readonly controllerManager: number;
   readonly scheduler: number;
-  /** Kubelet to the registered Node once the API answers. */
+  /** The kubelet registering its Node once the API server answers. */
   readonly nodeRegistration: number;
-  /** Manifests applied to the CNI running on a node. */
+  /** From applying the manifests until the CNI runs on a node. */
   readonly cni: number;
   readonly coreDns: number;
-  /** Until Kubernetes calls a node with a silent kubelet Unknown (node-monitor-grace-period, 50 s since Kubernetes 1.32). */
+  /** Until Kubernetes marks a node Unknown after its kubelet stops reporting (node-monitor-grace-period, 50 s since Kubernetes 1.32). */
   readonly nodeMonitorGrace: number;
   /** Until a dead owner's VIP is free for another: Talos leaves the TTL of its etcd session at the client's default. */
   readonly vipLease: number;
@@ -63,9 +63,9 @@ export interface Latencies {
   readonly dhcp: number;
   readonly imagePull: number;
   readonly upgrade: number;
-  /** Wait of a failed sequence before the machine reboots itself. */
+  /** Delay between a failed sequence and the automatic reboot. */
   readonly panicReboot: number;
-  /** How long a boot that cannot write its files waits for somebody who mends the config (constants.FailurePauseTimeout). */
+  /** How long a boot that cannot write its files waits for a fixed config (constants.FailurePauseTimeout). */
   readonly bootPause: number;
   /** How long a boot waits for its services (constants.BootTimeout). */
   readonly bootTimeout: number;
@@ -115,7 +115,7 @@ export const DEFAULT_LATENCIES: Latencies = {
   call: 1,
 };
 
-/** Some of the latencies, as people write them: milliseconds by name. Throws an error that names what is wrong. */
+/** Validates latency overrides, given as milliseconds by name. Throws an error that names the invalid entry. */
 export function parseLatencies(value: unknown): Partial<Latencies> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('it is not an object');
   for (const [name, ms] of Object.entries(value)) {

@@ -1,4 +1,4 @@
-/** Jobs: what is in their images is not run. They complete after a few seconds. */
+/** Simulated Jobs run no code, and complete after a few seconds. */
 import { textAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';

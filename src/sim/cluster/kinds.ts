@@ -1,4 +1,4 @@
-/** The kinds of objects that the simulated API server knows, and its discovery of them for clients. */
+/** The object kinds that the simulated API server knows, and its discovery endpoints. */
 
 export interface ObjectKind {
   /** `apps/v1`, `v1`. */
@@ -55,9 +55,9 @@ export const KINDS: readonly ObjectKind[] = [
   inNamespace(RBAC, 'rolebindings', 'RoleBinding'),
   ofCluster(RBAC, 'clusterroles', 'ClusterRole'),
   ofCluster(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
-  // Only where metrics-server runs: `devices.ts`.
+  // Served only if metrics-server is installed (`devices.ts`).
   ofCluster('metrics.k8s.io/v1beta1', 'nodes', 'NodeMetrics'),
-  // Only where Longhorn is installed: `longhorn.ts`.
+  // Served only if Longhorn is installed (`longhorn.ts`).
   inNamespace('longhorn.io/v1beta2', 'nodes', 'Node', 'lhn'),
 ];
 
@@ -88,7 +88,7 @@ export function parseObjectPath(pathname: string, kinds: readonly ObjectKind[] =
   return { kind, ...(namespace === undefined ? {} : { namespace }), ...(name === undefined ? {} : { name }) };
 }
 
-/** Enough of discovery for kubectl to find them; undefined for other paths. */
+/** Serves enough of API discovery for kubectl. Returns undefined for other paths. */
 export function answerDiscovery(pathname: string, kinds: readonly ObjectKind[] = KINDS): unknown {
   if (pathname === '/api') return { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs: [] };
   const versions = [...new Set(kinds.map(({ apiVersion }) => apiVersion))];

@@ -1,19 +1,19 @@
 /**
- * kube-vip by what its DaemonSet says: the address of the control planes on one of them, by a Lease that each pod asks the API server beside it for
- * (kube-vip pkg/election, pkg/cluster). Talos does not know that the address is shared.
+ * Simulates kube-vip from its DaemonSet. One control plane holds the shared address, elected by a Lease that each pod requests from its local
+ * API server (kube-vip pkg/election, pkg/cluster). Talos does not know that the address is shared.
  */
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { hasJob, runOf, startJob, updateCluster, clusterOf, type Turn } from '../machine/turn.ts';
 import { hasQuorum } from './etcd.ts';
 import type { KubernetesCluster } from './kubernetes.ts';
 
-/** Who has the address by kube-vip's Lease. */
+/** The shared address, and the holder of kube-vip's Lease. */
 export interface SharedAddress {
   readonly ip: string;
   readonly owner?: string;
-  /** Until then nobody else gets it. */
+  /** No other machine can claim the address before this time. */
   readonly freeAt: number;
-  /** Its pod is starting anew there. */
+  /** The machine whose kube-vip pod is restarting. */
   readonly isAwayFrom?: string;
 }
 
@@ -21,7 +21,7 @@ const LEASE_MS = 15_000;
 const RETRY_MS = 2_000;
 const START_MS = 5_000;
 
-/** Of a DaemonSet that gives the control planes an address by layer 2; undefined where there is none. */
+/** The control plane address that a kube-vip DaemonSet announces by ARP, if any. */
 function announcedIn({ written }: KubernetesCluster): string | undefined {
   for (const [key, object] of Object.entries(written)) {
     if (!key.startsWith('apps/v1 daemonsets ')) continue;
@@ -44,7 +44,7 @@ export function sharedAddressOf({ shared }: KubernetesCluster, machine: string):
   return shared?.owner === machine ? shared.ip : undefined;
 }
 
-/** At once when its pod could still give the Lease back. */
+/** Releases the machine's shared address: at once after an orderly stop, otherwise when the Lease expires. */
 export function withoutShared(kubernetes: KubernetesCluster, machine: string, now: number, isOrderly: boolean) {
   const { shared } = kubernetes;
   if (shared === undefined || shared.owner !== machine) return kubernetes;
@@ -83,7 +83,7 @@ export function claimShared(turn: Turn): void {
   updateCluster(turn, { ...cluster, kubernetes: { ...kubernetes, shared: { ip, owner: turn.name, freeAt: 0 } } });
 }
 
-/** A pod that is deleted gives the Lease back, and its DaemonSet makes another one. */
+/** A deleted kube-vip pod releases the Lease, and its DaemonSet creates a new pod. */
 export function restartKubeVip(turn: Turn, pod: Tree): void {
   const cluster = clusterOf(turn);
   const { shared, nodes } = cluster?.kubernetes ?? {};

@@ -1,4 +1,4 @@
-/** The behaviours of the simulated Kubernetes, with its kubelets and the software in the cluster, and how they are known. */
+/** The simulated behaviours of Kubernetes, its kubelets and add-ons, and the evidence for each. */
 import type { Behaviour } from '../behaviours.ts';
 
 export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
@@ -35,7 +35,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'node-deletion',
-    what: 'A Node can be deleted. What the kubelet says of itself (its version, the boot that it is in) is there again with its first status after a reboot.',
+    what: 'A Node can be deleted. After a reboot, the first status from the kubelet updates its version and boot id.',
     mark: 'assumed',
     source: 'by what a Node of a real cluster shows after a reboot; not compared with a recording',
   },
@@ -79,7 +79,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'single-pods',
-    what: 'A pod that was put into the cluster by itself runs once its node is Ready; one that is not to be restarted ends well after a few seconds.',
+    what: 'A standalone pod runs once its node is Ready. With restartPolicy Never, it succeeds after a few seconds.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
@@ -118,13 +118,13 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'jobs-and-claims',
-    what: 'Pods that run once and Jobs end well after 5 s; what is in their images is not run. A pod waits for a device that no plugin offers, for a claim whose StorageClass does not exist, and on a node without the plugin of Longhorn or Proxmox that mounts it.',
+    what: 'Jobs and run-once pods succeed after 5 s without running any code. A pod waits for a device that no plugin offers, for a claim whose StorageClass does not exist, and on a node without the plugin of Longhorn or Proxmox that mounts it.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
   {
     name: 'gitops',
-    what: 'Argo CD and Flux call what they are given synced after 30 s; nothing is read from Git.',
+    what: 'Argo CD and Flux report their objects as synced after 30 s; nothing is read from Git.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },

@@ -23,12 +23,12 @@ export interface KubernetesNode {
   readonly writers: Writers;
   readonly podCidr: string;
   readonly registeredAt: number;
-  /** The CNI runs on it. */
+  /** True if the CNI runs on the node. */
   readonly hasNetwork: boolean;
   readonly isKubeletUp: boolean;
-  /** Of the boot in which the kubelet spoke last. */
+  /** The boot id from the kubelet's last status report. */
   readonly bootId: string;
-  /** When the kubelet was last heard of; meaningful while it is down. */
+  /** The time of the kubelet's last heartbeat. Only meaningful while the kubelet is down. */
   readonly heardAt: number;
   readonly unschedulable: boolean;
 }
@@ -36,7 +36,7 @@ export interface KubernetesNode {
 export interface VipState {
   /** Machine that has the address now. */
   readonly owner?: string;
-  /** Until when a silent owner's lease blocks the others. */
+  /** When the lease of an unresponsive owner expires. */
   readonly freeAt: number;
 }
 
@@ -44,15 +44,15 @@ export interface KubernetesCluster {
   readonly nodes: Readonly<Record<string, KubernetesNode>>;
   /** Machines whose kube-apiserver is up, and since when. */
   readonly apiServers: Readonly<Record<string, number>>;
-  /** When the first API server came up over this etcd: it makes `kube-system`, and Talos its manifests. */
+  /** When the first API server started on this etcd. At that point `kube-system` is created and Talos applies its manifests. */
   readonly manifestsAppliedAt?: number;
-  /** With the manifests of a control plane, or from outside where the config has none. */
+  /** When a CNI was installed, either by Talos' manifests or by a client. */
   readonly cniInstalledAt?: number;
-  /** By address: while its control planes move to another network, a cluster has two. */
+  /** VIPs by address. A cluster has two while its control planes move to another network. */
   readonly vips: Readonly<Record<string, VipState>>;
-  /** The one that kube-vip gives to a control plane, which Talos knows nothing of. */
+  /** The address managed by kube-vip, which Talos does not know about. */
   readonly shared?: SharedAddress;
-  /** Objects that clients have written into it, by kind, namespace and name. */
+  /** Objects that clients have written, by kind, namespace and name. */
   readonly written: Readonly<Record<string, Tree>>;
   /** The key with which each Secret of `written` is stored: `secretbox:key2:DIGEST`. */
   readonly secretKeys?: Readonly<Record<string, string>>;
@@ -67,30 +67,30 @@ export const NO_KUBERNETES: KubernetesCluster = {
   resourceVersion: 1,
 };
 
-/** Over an etcd that was just born: every object is gone. */
+/** The state on a freshly bootstrapped etcd, which holds no objects. */
 export function withoutObjects({ apiServers, vips, resourceVersion }: KubernetesCluster): KubernetesCluster {
   return { ...NO_KUBERNETES, apiServers, vips, resourceVersion: resourceVersion + 1 };
 }
 
-/** Of Talos. */
+/** The Talos-managed VIPs that the machine holds. */
 export function vipsOf({ vips }: KubernetesCluster, machine: string): readonly string[] {
   return Object.keys(vips).filter((ip) => vips[ip]?.owner === machine);
 }
 
-/** All that the machine has besides its own. */
+/** All floating addresses that the machine holds, from Talos and from kube-vip. */
 export function movingAddressesOf(kubernetes: KubernetesCluster, machine: string): readonly string[] {
   const shared = sharedAddressOf(kubernetes, machine);
   return [...new Set([...vipsOf(kubernetes, machine), ...(shared === undefined ? [] : [shared])])];
 }
 
-/** Those that the machine has are free from then on. */
+/** Releases the machine's VIPs, which become available at `freeAt`. */
 export function withoutVips(kubernetes: KubernetesCluster, machine: string, freeAt: number): KubernetesCluster {
   const own = vipsOf(kubernetes, machine);
   if (own.length === 0) return kubernetes;
   return { ...kubernetes, vips: { ...kubernetes.vips, ...Object.fromEntries(own.map((ip) => [ip, { freeAt }])) } };
 }
 
-/** Some API server answers requests: it runs, and etcd has its majority. */
+/** Whether some API server runs and etcd has quorum. */
 export function isApiUp(kubernetes: KubernetesCluster, etcd: EtcdCluster): boolean {
   return Object.keys(kubernetes.apiServers).length > 0 && hasQuorum(etcd);
 }

@@ -1,7 +1,7 @@
-/** A list in pages, as `limit` and `continue` ask for it (k8s.io/apiserver pkg/storage/continue.go). A later page shows the objects as they are then. */
+/** List pagination with `limit` and `continue` (k8s.io/apiserver pkg/storage/continue.go). Later pages show current objects, not a snapshot. */
 import type { KubernetesObject } from './objects.ts';
 
-/** etcd is compacted so often, and the revision of a token goes with that. */
+/** etcd's compaction interval, after which a continue token expires. */
 const TOKEN_MS = 5 * 60_000;
 
 export type ListPage =

@@ -1,13 +1,14 @@
 /**
- * Longhorn's own nodes, where its manager was put into the cluster: a Kubernetes node under pressure is not Ready to it, and then none of its disks
- * is, whichever of them is full (longhorn-manager controller/node_controller.go, setReadyConditionForKubeNode, markAllDisksNotReadyWhenNodeNotReady).
+ * Longhorn's Node objects, if its manager is installed. A Kubernetes node under pressure is not Ready for Longhorn, and neither are any of its
+ * disks, whichever is full (longhorn-manager controller/node_controller.go, setReadyConditionForKubeNode,
+ * markAllDisksNotReadyWhenNodeNotReady).
  */
 import { volumeViews } from '../machine/volume-views.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import { storedObjects } from './manifests.ts';
 import { isUnderPressure, type ClusterMoment, type KubernetesObject } from './objects.ts';
 
-/** StorageClasses that were written, and the one that Longhorn's driver makes out of its ConfigMap. */
+/** The stored StorageClasses, plus the one that Longhorn's driver creates from its ConfigMap. */
 export function storageClasses(moment: ClusterMoment): readonly KubernetesObject[] {
   const own = storedObjects(moment, 'Deployment').some(({ metadata }) => metadata.name === 'longhorn-driver-deployer')
     ? storedObjects(moment, 'ConfigMap').find(({ metadata }) => metadata.name === 'longhorn-storageclass')
@@ -22,7 +23,7 @@ export function storageClasses(moment: ClusterMoment): readonly KubernetesObject
   return [...storedObjects(moment, 'StorageClass'), ...(own === undefined ? [] : [made])];
 }
 
-/** Undefined where Longhorn is not installed: its kinds do not exist then. */
+/** Undefined if Longhorn is not installed, since its kinds then do not exist. */
 export function longhornNodes(moment: ClusterMoment): readonly KubernetesObject[] | undefined {
   const manager = storedObjects(moment, 'DaemonSet').find(({ metadata }) => metadata.name === 'longhorn-manager');
   if (manager === undefined) return undefined;
@@ -71,7 +72,7 @@ function troubleOf(
   return { reason: 'KubernetesNodeNotReady', message: `Kubernetes node ${node.name} not ready: NodeStatusUnknown` };
 }
 
-/** Volumes that are called after it, else its default folder. */
+/** The mount points of volumes with "longhorn" in their name, or else Longhorn's default folder. */
 function disksOf({ world }: ClusterMoment, node: KubernetesNode): readonly string[] {
   const machine = world.machines[node.machine];
   const own = (machine === undefined ? [] : volumeViews(machine)).flatMap(({ id, target }) =>

@@ -18,7 +18,7 @@ import {
 
 export interface Writer {
   readonly manager: string;
-  /** As Kubernetes writes times. */
+  /** A timestamp in Kubernetes' format. */
   readonly time: string;
 }
 
@@ -74,7 +74,7 @@ export function applied(live: Tree | undefined, sent: Tree, writer: Writer, forc
   return { object: withEntries(object, [...left, entry]) };
 }
 
-/** Any other write: what has another value by it belongs to the writer. */
+/** Any write other than apply. The writer becomes the owner of each field that it changes. */
 export function updated(before: Tree | undefined, after: Tree, { manager, time }: Writer): Tree {
   const base = before ?? {};
   const present = fieldsOf(after);
@@ -106,7 +106,7 @@ function entriesOf(object: Tree): readonly Entry[] {
   });
 }
 
-/** A Lease is written every few seconds, always with the same fields. */
+/** Memoized, since a Lease is written every few seconds with the same fields. */
 const trees = createMemo<Tree>(256);
 const fieldsOfTrees = new WeakMap<Tree, readonly FieldPath[]>();
 

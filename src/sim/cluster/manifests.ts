@@ -1,6 +1,6 @@
 /**
- * Objects of the cluster that are kept as they were written: by somebody, or by Talos from the manifests of a control plane. Talos makes
- * what is not there yet and never changes or removes it, also when it leaves the config (siderolabs/talos k8s/manifest_apply.go).
+ * Stored objects, written by clients or by Talos from a control plane's manifests. Talos only creates missing objects; it never updates or
+ * deletes one, even if it is removed from the config (siderolabs/talos k8s/manifest_apply.go).
  */
 import { isRecord } from '../../base/record.ts';
 import type { Tree } from '../machine/tree.ts';
@@ -15,7 +15,7 @@ import { write, writtenObject } from './written-objects.ts';
 const INVENTORY = 'talos-bootstrap-manifests-inventory';
 const CONFIG_MAP = KINDS.find(({ kind }) => kind === 'ConfigMap');
 
-/** From 1.13 on an inventory records which objects were made once: they are not made again after somebody has removed them. */
+/** Since 1.13 an inventory records the objects that Talos has created, so deleted ones are not recreated. */
 export function applyManifests(turn: Turn): void {
   const { config, version } = runOf(turn);
   if (config === undefined) return;
@@ -74,7 +74,7 @@ function owned(object: Tree): Tree {
   return { ...object, metadata: { ...metadata, annotations } };
 }
 
-/** By namespace and name. */
+/** The stored objects of a kind, sorted by namespace and name. */
 export function storedObjects(moment: ClusterMoment, kind: string): readonly KubernetesObject[] {
   return Object.entries(moment.cluster.kubernetes.written)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))

@@ -8,7 +8,7 @@ import { patchNodeKeys, type NodePatch } from './node-keys.ts';
 const keys = z.record(z.string(), z.string().nullable()).exactOptional();
 const taint = z.object({ key: z.string(), value: z.string().exactOptional(), effect: z.string() });
 
-/** The part of a merge patch of a Node that is simulated; the rest of it is passed over. */
+/** The simulated fields of a Node merge patch. Other fields are ignored. */
 export const nodePatch: z.ZodType<WirePatch> = z.object({
   metadata: z.object({ labels: keys, annotations: keys }).exactOptional(),
   spec: z
@@ -34,7 +34,7 @@ export function editNode(
   { metadata, spec = {} }: WirePatch,
   manager: string,
 ): boolean {
-  // Its own machine may be wiped or off: the Node is there all the same.
+  // Act through any machine of the cluster, since the Node exists even if its own machine is wiped or off.
   const view = simulation.views().find(({ cluster }) => cluster?.kubernetes.nodes[name] !== undefined);
   if (view === undefined) return false;
   const patch: NodePatch = {

@@ -1,6 +1,6 @@
 /**
- * Labels, annotations and taints of a Node with the writer of each. Talos takes a key that is free or equal, changes and removes only what
- * it owns, and leaves the rest to its owner (siderolabs/talos k8s/node_apply.go).
+ * A Node's labels, annotations and taints, with the writer of each. Talos adopts a key that is unset or already has the wanted value, and
+ * changes or removes only keys that it owns (siderolabs/talos k8s/node_apply.go).
  */
 import type { KubernetesNode } from './kubernetes.ts';
 
@@ -29,10 +29,10 @@ export interface OwnedKeys {
 
 export const NOTHING_OWNED: OwnedKeys = { labels: [], annotations: [], taints: [] };
 
-/** client-go's default: the name of the program. */
+/** Talos' field manager name. client-go defaults it to the program's name. */
 const TALOS = 'machined';
 
-/** The same object when there is nothing to write. */
+/** Returns the same object if nothing changes. */
 export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: number): KubernetesNode {
   if (isSettled(node, wanted)) return node;
   const labels = merge(node.labels, node.owned.labels, wanted.labels);
@@ -50,7 +50,7 @@ export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: numbe
   return { ...next, writers: writersOf(node, next, TALOS, now) };
 }
 
-/** The usual case, asked after every change of the cluster. */
+/** Fast check for the usual no-change case, since this runs after every change to the cluster. */
 function isSettled({ labels, annotations, taints, owned }: KubernetesNode, wanted: NodeKeys): boolean {
   return (
     owned.labels.length === Object.keys(wanted.labels).length &&

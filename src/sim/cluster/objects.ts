@@ -1,4 +1,4 @@
-/** Kubernetes objects out of the cluster's state: Nodes, pods of kube-system, workloads, leases. */
+/** Builds Kubernetes objects from the cluster's state: Nodes, kube-system pods, workloads and Leases. */
 import type { Latencies } from '../latencies.ts';
 import { seededUuid } from '../seeded.ts';
 import type { ClusterState, World } from '../machine/turn.ts';
@@ -71,7 +71,7 @@ function nodeObject(node: KubernetesNode, moment: ClusterMoment): KubernetesObje
   };
 }
 
-/** The kubelet says so itself: while it is silent it is not known. */
+/** The kubelet reports disk pressure, so none is reported while the kubelet is down. */
 export function isUnderPressure(node: KubernetesNode, { world }: ClusterMoment): boolean {
   const machine = world.machines[node.machine];
   return machine !== undefined && node.isKubeletUp && imageSpace(machine).isUnderPressure;
@@ -85,7 +85,7 @@ function ownershipOf({ owned }: KubernetesNode): Readonly<Record<string, string>
   );
 }
 
-/** An entry for each who wrote labels, annotations, taints or the cordon; the kubelet's own fields are left out. */
+/** One entry per manager that wrote labels, annotations, taints or the cordon. The kubelet's own fields are left out. */
 function managedFieldsOf({ writers }: KubernetesNode): readonly Readonly<Record<string, unknown>>[] {
   const managers = new Set(Object.values(writers).map(({ manager }) => manager));
   return [...managers].map((manager) => {
@@ -110,7 +110,7 @@ function managedFieldsOf({ writers }: KubernetesNode): readonly Readonly<Record<
   });
 }
 
-/** As Kubernetes writes times: in whole seconds. */
+/** Formats a time as Kubernetes does, in whole seconds. */
 export function timeText(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
@@ -230,7 +230,7 @@ export interface PodOptions {
   readonly image: string;
   readonly isReady: boolean;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** That made it. */
+  /** The name of the DaemonSet that owns the pod. */
   readonly daemonSet?: string;
 }
 

@@ -1,9 +1,12 @@
-/** Budgets that their operator lifts after a cordon. They are known by their selector: the operators themselves do not run. */
+/**
+ * Disruption budgets that their operator lifts after a cordon. The operators are not simulated, so the budgets are recognised by their
+ * selector.
+ */
 import { listAt, textAt, textMapAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
 
-/** `guarded`: the pods of the budget. `ready`: all ready pods. `all`: those that are ending too. */
+/** `guarded`: the budget's pods. `ready`: all ready pods. `all`: every pod, including terminating ones. */
 export function isLifted(
   moment: ClusterMoment,
   budget: KubernetesObject,

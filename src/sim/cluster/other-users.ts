@@ -8,7 +8,7 @@ interface Shown {
   readonly headers?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** By the secrets that this API server was started with. Of a service account token only the signature is checked. */
+/** Checks against the secrets that this API server started with. For a service account token, only the signature is checked. */
 export function isAuthenticated(
   { run, cluster }: MachineView,
   { shownCertificate = '', headers = {} }: Shown,

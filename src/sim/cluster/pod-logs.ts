@@ -45,10 +45,10 @@ export function logFile(moment: ClusterMoment, node: string, path: string): stri
   return pod && linesOf(pod).flatMap(entries).join('');
 }
 
-/** containerd splits lines at 16 KiB; here that is less, so that the short stand-ins are split too. */
+/** containerd splits lines at 16 KiB. The limit is lower here, so that the short stand-in logs are split too. */
 const PART = /.{1,128}/g;
 
-/** A kubelet that asks the cluster for one has none until an approver runs, which needs the pod network. */
+/** A kubelet that requests its serving certificate from the cluster has none until an approver runs, which needs the pod network. */
 function hasServingCertificate(moment: ClusterMoment, machine: string): boolean {
   const { extraArgs, rest } = moment.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
   const asks =

@@ -1,9 +1,12 @@
-/** How a client pod of `ichor doctor --probe` ends. The simulator has no packets, so only a missing proxy or DNS server fails a test. */
+/**
+ * The result of a client pod of `ichor doctor --probe`. Packets are not simulated, so a probe fails only if the proxy or DNS server is
+ * missing.
+ */
 import { textAt, type Tree } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
 
-/** Empty for another pod, and for a probe that passes. */
+/** Returns an empty status if the pod is not a probe or the probe passes. */
 export function probeStatus(moment: ClusterMoment, { metadata }: KubernetesObject): Tree {
   if (metadata.labels?.['ichor.dev/probe'] === undefined) return {};
   const hasProxy = storedObjects(moment, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));

@@ -1,4 +1,4 @@
-/** Where a pod may run, by what the scheduler looks at first: readiness, cordon, taints, node selector, its volumes, its requests. */
+/** A minimal scheduler. It considers readiness, cordons, taints, node selectors, volumes and resource requests. */
 import { flagAt, listAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
 import { hasDevicesFor } from './devices.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
@@ -6,7 +6,7 @@ import { storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';
 
-/** The node with the fewest pods; undefined when the pod fits nowhere, and stays Pending. `pods`: all existing ones. */
+/** Picks the least loaded node that fits. Undefined if none fits, so the pod stays Pending. `pods` lists all existing pods. */
 export function placeFor(moment: ClusterMoment, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
   const fitting = Object.values(moment.cluster.kubernetes.nodes).filter(
     (node) => mayRunOn(moment, pod, node) && hasRoom(moment, pod, node, pods),
@@ -34,7 +34,7 @@ function mayRunOn(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boole
   );
 }
 
-/** Before there is a pod network, only a pod runs that needs none and tolerates that. */
+/** Until the pod network is up, only host-network pods that tolerate the not-ready taint can run. */
 export function isUpFor({ now, latencies }: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   if (readiness !== 'False') return readiness === 'True';
@@ -43,7 +43,7 @@ export function isUpFor({ now, latencies }: ClusterMoment, pod: Tree, node: Kube
 
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' };
 
-/** By node selector and taints, which also decide where a DaemonSet has pods. */
+/** Checks the node selector and taints, which also decide where a DaemonSet runs. */
 export function isMeantFor(pod: Tree, node: KubernetesNode): boolean {
   return (
     Object.entries(textMapAt(pod, 'spec', 'nodeSelector')).every(([key, value]) => node.labels[key] === value) &&
@@ -65,7 +65,7 @@ const NODE_PLUGINS: Readonly<Record<string, string>> = {
   'csi.proxmox.sinextra.dev': 'proxmox-csi-plugin-node',
 };
 
-/** A pod waits for a claim whose StorageClass nobody has made, and on a node that lacks the plugin for it. */
+/** A pod cannot start if a claim's StorageClass is missing, or if the node lacks that class's CSI plugin. */
 function hasProvisioners(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
   const mounts = (storageClass: KubernetesObject): boolean =>
     storedObjects(moment, 'DaemonSet')
@@ -90,7 +90,7 @@ function claimsOf(moment: ClusterMoment, pod: Tree): readonly KubernetesObject[]
   );
 }
 
-/** Hosts that its local volumes are on. */
+/** The hosts that the pod's local volumes pin it to. */
 function hostsOfVolumes(moment: ClusterMoment, pod: Tree): readonly string[] {
   return claimsOf(moment, pod).flatMap((claim) => {
     const bound = storedObjects(moment, 'PersistentVolume').find(

@@ -1,4 +1,4 @@
-/** The objects that a control plane makes of its secrets: the Secret of the bootstrap token, and the ConfigMaps with its CAs. */
+/** The objects that a control plane derives from its secrets: the bootstrap token's Secret and the CA ConfigMaps. */
 import { textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, runOf, updateRun, type ClusterState, type Turn } from '../machine/turn.ts';
 import { KINDS, type ObjectPath } from './kinds.ts';
@@ -62,7 +62,7 @@ export function publishSecrets(turn: Turn): void {
     put(root, { data: { 'ca.crt': ca.crt } });
 }
 
-/** The values of a Secret or ConfigMap may have 1 MiB together. */
+/** The values of a Secret or ConfigMap may total at most 1 MiB. */
 export function isTooLong({ kind: { kind } }: ObjectPath, body: string): boolean {
   const most = 1024 * 1024;
   if ((kind !== 'Secret' && kind !== 'ConfigMap') || Buffer.byteLength(body) <= most) return false;
@@ -71,7 +71,7 @@ export function isTooLong({ kind: { kind } }: ObjectPath, body: string): boolean
   return values.reduce<number>((sum, value) => sum + Buffer.byteLength(String(value), encoding), 0) > most;
 }
 
-/** Whether a request for this path meets a Secret whose key the API server lacks. */
+/** Whether a request for this path reads a Secret that the API server cannot decrypt. */
 export function meetsUnreadableSecret({ run, cluster }: MachineView, pathname: string): boolean {
   const [isSecrets, namespace, name] =
     /^\/api\/v1\/(?:namespaces\/([^/]+)\/)?secrets(?:\/([^/]+))?$/.exec(pathname) ?? [];

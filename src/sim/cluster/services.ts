@@ -1,4 +1,4 @@
-/** What Kubernetes derives from Services: their endpoints, and whether an APIService is available. */
+/** State that Kubernetes derives from Services: their endpoints, and APIService availability. */
 import { textAt, textMapAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterMoment, KubernetesObject } from './objects.ts';

@@ -1,11 +1,11 @@
 /**
- * In place of what an add-on's chart or manifest would bring: its workloads under their names, placed as the real ones are by the same values,
- * with the volume by which a network plugin is known. What the real one does on a node is not simulated.
+ * Stand-ins for add-on charts and manifests. The workloads have the real names, honour the same placement values, and mount the volume that
+ * identifies a CNI. Their effects on nodes are not simulated.
  */
 import { stringify } from 'yaml';
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 
-/** `cilium`, or the address of a manifest. */
+/** `named` is a release name such as `cilium`, or a manifest URL. */
 export function standInManifests(named: string, namespace: string, values: Tree = {}): string {
   if (named.includes('tigera-operator')) return documents(calico());
   if (named === 'argocd')
@@ -21,10 +21,10 @@ export function standInManifests(named: string, namespace: string, values: Tree 
   return documents([agent(name, namespace)]);
 }
 
-/** Their operators define their kinds when they start. */
+/** API groups whose operators create their own CRDs at startup. */
 const SELF_DEFINED = /^(?:cilium\.io|(?:crd\.)?projectcalico\.org)\//;
 
-/** A real manifest, with what its operators would make: nothing in it runs here. */
+/** Adds the objects that a real manifest's operators would create, since operators do not run here. */
 export function withOperators(objects: readonly Tree[]): readonly unknown[] {
   const defined = new Set(objects.map((object) => textAt(object, 'spec', 'names', 'kind')));
   const kinds = new Map(
@@ -41,12 +41,12 @@ export function withOperators(objects: readonly Tree[]): readonly unknown[] {
   return [...objects, ...made.filter((one) => !defined.has(textAt(one, 'spec', 'names', 'kind') ?? ''))];
 }
 
-/** By a word in the name of the chart's release, or in the manifest's address. */
+/** Stand-in builders, keyed by a word in the release name or manifest URL. */
 const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => readonly unknown[]>> = {
   'kubelet-serving-cert-approver': (namespace) => [deployment('kubelet-serving-cert-approver', namespace)],
   'metrics-server': (namespace) => [deployment('metrics-server', namespace)],
   'local-path': localPath,
-  // With the plugin that the operator would make.
+  // Includes the device plugin that the operator would create.
   'amd-gpu-operator': (namespace) => [
     deployment('amd-controller-manager', namespace),
     daemonSet('default-device-plugin', namespace, {
@@ -58,7 +58,7 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
   'gpu-operator': (namespace) => [deployment('gpu-operator', namespace)],
   'nvidia-device-plugin': (namespace, values) => [
     daemonSet('nvidia-device-plugin', namespace, placeBy(values)),
-    // Always there, for nodes that few clusters have.
+    // The chart always creates this DaemonSet, though few clusters have matching nodes.
     daemonSet('nvidia-device-plugin-mps-control-daemon', namespace, {
       ...placeBy(values),
       nodeSelector: { 'nvidia.com/mps.capable': 'true' },
@@ -80,7 +80,7 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
   longhorn,
 };
 
-/** Its driver makes the StorageClass. */
+/** No StorageClass is included, because Longhorn's driver creates it. */
 function longhorn(namespace: string, values: Tree): readonly unknown[] {
   const placeOf = (part: string): Tree => placeBy({ ...treeAt(values, 'global'), ...treeAt(values, part) });
   const settings = { metadata: { name: 'longhorn-storageclass', namespace }, data: { 'storageclass.yaml': '' } };
@@ -101,7 +101,7 @@ function storageClass(name: string, provisioner: string, parameters?: Tree): unk
   return { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name }, provisioner, parameters };
 }
 
-/** Its operator would make the agent and serve its own kinds. */
+/** The CRDs and the agent that Calico's operator would create. */
 function calico(): readonly unknown[] {
   const kinds = ['Installation', 'APIServer'].map((kind) => definition('operator.tigera.io/v1', kind, 'Cluster'));
   return [namespaceNamed('calico-system'), ...kinds, agent('calico-node', 'calico-system')];
@@ -145,7 +145,7 @@ function definition(api: string, kind: string, scope = 'Namespaced', plural = `$
   };
 }
 
-/** With the labels of its real manifests. */
+/** A GitOps controller's Deployment, with the labels of the real manifests. */
 function controller(tool: string, component: string, namespace: string): unknown {
   const labels = { 'app.kubernetes.io/part-of': tool, 'app.kubernetes.io/component': component };
   return deployment(tool === 'argocd' ? `${tool}-${component}` : component, namespace, labels);

@@ -1,4 +1,4 @@
-/** Pods of kube-system: static ones of the control planes, and those of the DaemonSets that Talos' manifests bring, flannel and kube-proxy. */
+/** The kube-system pods: the control planes' static pods, and the flannel and kube-proxy pods from Talos' manifests. */
 import { COMPONENTS, componentImage, componentVersion } from '../machine/component-config.ts';
 import { startedVersion } from '../machine/follow-config.ts';
 import { listAt, numberAt, textAt } from '../machine/tree.ts';
@@ -12,7 +12,7 @@ export function podObjects(moment: ClusterMoment): readonly KubernetesObject[] {
   return [...nodes.flatMap((node) => staticPods(moment, node)), ...nodes.flatMap((node) => daemonPods(moment, node))];
 }
 
-/** Their pods need no network, or are what brings it. */
+/** DaemonSets whose pods run without the pod network, or provide it. */
 const SYSTEM_WORKLOADS = ['kube-flannel', 'kube-proxy'];
 
 export function isSystemWorkload({ kind, metadata }: KubernetesObject): boolean {
@@ -40,7 +40,7 @@ function staticPods(moment: ClusterMoment, node: KubernetesNode): readonly Kuber
       image: run?.following[component]?.image ?? componentImage(facts, component),
       isReady: state === 'running' && node.isKubeletUp,
       annotations: {
-        // The kubelet shows static pods by objects that mirror them.
+        // The kubelet publishes static pods as mirror pods.
         'kubernetes.io/config.mirror': `${component}-${node.uid}`,
         'talos.dev/config-version':
           startedVersion(run?.following[component]) ?? String(componentVersion(facts, component)),
@@ -68,7 +68,7 @@ function daemonPods(moment: ClusterMoment, node: KubernetesNode): readonly Kuber
   });
 }
 
-/** With the status that their pods give them. */
+/** The system DaemonSets, with a status computed from their pods. */
 export function systemWorkloads(moment: ClusterMoment): readonly KubernetesObject[] {
   const workloads = storedObjects(moment, 'DaemonSet').filter(isSystemWorkload);
   if (workloads.length === 0) return [];

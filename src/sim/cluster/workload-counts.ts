@@ -1,4 +1,4 @@
-/** The status of a workload whose pods all have their latest form, as controllers write it. */
+/** The status counts of a workload whose pods are all up to date. */
 export function countsOf(kind: string, wanted: number, running: number): Readonly<Record<string, number>> {
   if (kind === 'DaemonSet')
     return {

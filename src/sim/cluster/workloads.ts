@@ -1,6 +1,6 @@
 /**
- * The controllers in small: Deployments and StatefulSets get their pods, which are objects of their own, stay where they are, and take their time to
- * stop. They look whenever somebody asks the API for pods. Images exist, and what is in them is not run.
+ * Minimal workload controllers. Deployments and StatefulSets get pods that are stored as objects, stay on their node and take time to stop.
+ * Reconciliation runs whenever a client requests pods. No container code is run.
  */
 import { isCniAgent } from './cni-agent.ts';
 import { flagAt, listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
@@ -15,11 +15,11 @@ import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
 import { probeStatus } from './probe-pods.ts';
 
-/** Pods that tolerate nothing leave a silent node after so long (`DefaultTolerationSeconds`). */
+/** Pods are evicted from an unreachable node after this long (`DefaultTolerationSeconds`). */
 const UNREACHABLE_MS = 300_000;
 /** How long a pod takes to stop, unless its annotation says otherwise. */
 const STOP_MS = 2_000;
-/** In seconds, of the simulator alone: a pod that takes its time. */
+/** A simulator-only annotation: how many seconds the pod takes to stop. */
 const STOPS_AFTER = 'simulated/stops-after';
 
 type Pods = Readonly<Record<string, Tree>>;
@@ -49,7 +49,7 @@ function isPodKey(key: string): boolean {
   return key.startsWith('v1 pods ');
 }
 
-/** The same object when nothing is to be done. */
+/** Returns the same object if nothing changes. */
 function settled(moment: ClusterMoment, before: Pods): Pods {
   const pods = new Map(Object.entries(before));
   let isChanged = false;
@@ -85,7 +85,7 @@ interface Controlled {
   readonly workload: KubernetesObject;
   readonly isStateful: boolean;
   readonly owner: Readonly<Record<string, unknown>>;
-  /** A Deployment's pods carry it in their name. */
+  /** The template hash in the names of a Deployment's pods. */
   readonly hash: string;
 }
 
@@ -111,7 +111,10 @@ function controlled(moment: ClusterMoment): readonly Controlled[] {
   ];
 }
 
-/** A Deployment replaces a pod as soon as it stops, a StatefulSet once it is gone. Too many of them: the surplus is deleted. */
+/**
+ * The pods to write to reach the replica count. A Deployment replaces a pod once it is terminating, a StatefulSet once it is gone. Surplus
+ * pods are marked for deletion.
+ */
 function missingPods(moment: ClusterMoment, set: Controlled, all: readonly Tree[]): readonly Tree[] {
   const own = all.filter((pod) => textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid') === set.owner['uid']);
   const wanted = numberAt(set.workload, 'spec', 'replicas') ?? 1;
@@ -157,7 +160,7 @@ export function isDeleting(pod: unknown): boolean {
   return textAt(pod, 'metadata', 'deletionTimestamp') !== undefined;
 }
 
-/** With its own grace period, at whose end the kubelet kills it. */
+/** Marks the pod as terminating. The kubelet kills it when its grace period ends. */
 export function deleting(pod: Tree, now: number): Tree {
   if (isDeleting(pod)) return pod;
   const seconds = numberAt(pod, 'spec', 'terminationGracePeriodSeconds') ?? 30;
@@ -169,7 +172,7 @@ export function deleting(pod: Tree, now: number): Tree {
   return { ...pod, metadata };
 }
 
-/** It has stopped and nothing holds its object, or its Node is gone. */
+/** Whether the pod can be removed: it has stopped and has no finalizers, or its Node is gone. */
 function hasEnded({ cluster, now }: ClusterMoment, pod: Tree): boolean {
   const name = textAt(pod, 'spec', 'nodeName');
   const node = name === undefined ? undefined : cluster.kubernetes.nodes[name];
@@ -192,7 +195,7 @@ export function workloadPods(moment: ClusterMoment): readonly KubernetesObject[]
   return [...storedObjects(moment, 'Pod').map((pod) => withStatus(moment, pod)), ...daemonPods(moment)];
 }
 
-/** A written status counts: a test may mark a pod as ill. */
+/** A stored status overrides the computed one, so that a test can mark a pod unhealthy. */
 function withStatus(moment: ClusterMoment, pod: KubernetesObject): KubernetesObject {
   const node = moment.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
   const isRunning = node !== undefined && isUpFor(moment, pod, node);
@@ -209,7 +212,7 @@ function withStatus(moment: ClusterMoment, pod: KubernetesObject): KubernetesObj
   return { ...pod, status: { ...treeAt(usual, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 
-/** The content of its image is not run: it ends well after a few seconds. */
+/** A run-once pod runs no code, and succeeds after a few seconds. */
 function isOver(pod: KubernetesObject, now: number): boolean {
   const age = now - Date.parse(textAt(pod, 'metadata', 'creationTimestamp') ?? '');
   return textAt(pod, 'spec', 'restartPolicy') === 'Never' && age >= 5_000;
@@ -258,7 +261,7 @@ function exitsOn(daemonSet: string, { labels }: KubernetesNode): boolean {
   return daemonSet === 'proxmox-csi-plugin-node' && labels['topology.kubernetes.io/zone'] === undefined;
 }
 
-/** With the status that their pods give them. */
+/** The stored workloads of a kind, with a status computed from their pods. */
 export function storedWorkloads(
   moment: ClusterMoment,
   kind: 'DaemonSet' | 'Deployment' | 'StatefulSet',
@@ -290,7 +293,7 @@ function podsOf(
   );
 }
 
-/** How many pods the controller of a pod wants (its scale); undefined where it has none to tell. */
+/** The replica count of a pod's controller. Undefined if the controller has no scale. */
 export function scaleOf(moment: ClusterMoment, owner: unknown): number | undefined {
   const set = controlled(moment).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
   return set === undefined ? undefined : (numberAt(set.workload, 'spec', 'replicas') ?? 1);

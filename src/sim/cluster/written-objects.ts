@@ -1,7 +1,4 @@
-/**
- * Objects that somebody writes into the simulated cluster: kubectl, Argo CD, Ichor. Created, replaced, patched or applied; the server keeps who
- * names which field.
- */
+/** Writes to the simulated cluster by clients such as kubectl, Argo CD or Ichor: create, replace, patch and apply, with field ownership. */
 import { isDeepStrictEqual } from 'node:util';
 import { isRecord } from '../../base/record.ts';
 import { parse } from 'yaml';
@@ -26,13 +23,13 @@ export type WriteAnswer =
   | { readonly kind: 'conflicts'; readonly conflicts: readonly Conflict[] }
   | { readonly kind: 'refused'; readonly why: string };
 
-/** As `kubectl apply --server-side --force-conflicts` does it. Undefined when there is no object in the text, or no name. */
+/** Works like `kubectl apply --server-side --force-conflicts`. Undefined if the body is not an object with a name. */
 export function writeObject(turn: Turn, path: ObjectPath, body: string): Tree | undefined {
   const answer = write(turn, path, { how: 'apply', manager: 'kubectl', force: true, body });
   return answer.kind === 'written' ? answer.object : undefined;
 }
 
-/** The YAML of people, or the JSON of programs, which its own parser reads many times as fast. */
+/** Parses JSON or YAML. JSON is tried first because its parser is many times faster. */
 export function parseBody(body: string): unknown {
   try {
     return JSON.parse(body);
@@ -73,7 +70,7 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
       ? (machineOf(turn).run?.following['kube-apiserver']?.secrets?.encryptionKeys ?? [])
       : [];
   const { secretKeys } = cluster.kubernetes;
-  // An unchanged Secret is stored again when another key has encrypted it.
+  // An unchanged Secret is rewritten if it was encrypted with a different key.
   const isStale = writing !== undefined && secretKeys?.[key] !== writing;
   if (before !== undefined && !isStale && JSON.stringify(object) === JSON.stringify(before))
     return { kind: 'written', object: before };
@@ -93,7 +90,7 @@ function changedImmutable(kind: string, before: Tree, after: Tree): string | und
   return hasSelector && differs('spec', 'selector') ? 'spec.selector: Invalid value: field is immutable' : undefined;
 }
 
-/** The server keeps only `data` of a Secret. */
+/** Folds a Secret's `stringData` into `data`, as the API server does. */
 function withoutStringData(sent: unknown): unknown {
   if (!isRecord(sent) || sent['kind'] !== 'Secret' || !isRecord(sent['stringData'])) return sent;
   const { stringData, ...rest } = sent;
@@ -115,7 +112,7 @@ interface Written {
   readonly after: Tree;
 }
 
-/** With what the server gives to every object, and a generation that counts the changes of what is wanted. */
+/** Adds the server-assigned metadata, including a generation that counts changes to the spec. */
 function identified(turn: Turn, { path, name, namespace, before, after }: Written): Tree {
   const old = treeAt(before, 'metadata');
   const place = [path.kind.plural, namespace ?? '', name].join('/');
@@ -165,7 +162,7 @@ function withValue(tree: Tree, [key = '', ...rest]: readonly string[], value: un
   return value === undefined ? others : { ...tree, [key]: value };
 }
 
-/** `add` is taken to append (`-`) or to replace: it does not insert. */
+/** `add` appends (`-`) or replaces. Inserting is not supported. */
 function withItem(
   list: readonly unknown[],
   [key = '', ...rest]: readonly string[],
@@ -176,7 +173,7 @@ function withItem(
   return list.toSpliced(index, 1, ...(item === undefined ? [] : [item]));
 }
 
-/** A merge patch takes a key away by null. */
+/** In a merge patch, null deletes a key. */
 function withoutNulls(tree: Tree): Tree {
   return Object.fromEntries(
     Object.entries(tree).flatMap(([key, value]) =>
@@ -185,7 +182,7 @@ function withoutNulls(tree: Tree): Tree {
   );
 }
 
-/** Undefined where no client has written such an object. */
+/** Undefined if no client has written such an object. */
 export function writtenObject(
   { kubernetes }: ClusterState,
   { kind, namespace, name = '' }: ObjectPath,
@@ -193,7 +190,7 @@ export function writtenObject(
   return kubernetes.written[keyOf(kind, kind.isNamespaced ? namespace : undefined, name)];
 }
 
-/** Whether there was one. */
+/** Returns whether the object existed. */
 export function deleteObject(turn: Turn, { kind, namespace, name = '' }: ObjectPath): boolean {
   const cluster = clusterOf(turn);
   const key = keyOf(kind, kind.isNamespaced ? namespace : undefined, name);
@@ -205,7 +202,7 @@ export function deleteObject(turn: Turn, { kind, namespace, name = '' }: ObjectP
 
 function store(turn: Turn, cluster: ClusterState, written: ClusterState['kubernetes']['written']): void {
   const { kubernetes } = cluster;
-  // Nodes get their network from it as from the manifests of a control plane.
+  // A CNI written by a client brings up the pod network, just like one from Talos' manifests.
   const isCni = kubernetes.cniInstalledAt === undefined && Object.values(written).some(isCniAgent);
   updateCluster(turn, {
     ...cluster,

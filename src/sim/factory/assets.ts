@@ -1,6 +1,6 @@
 /**
- * What the simulated factory serves as images: files of the right outward form (headers, magic numbers, partition table) that
- * carry schematic, version and name as text and nothing that could boot. Assumed sizes; the same request always gives the same bytes.
+ * The simulated factory's image files. They have the right headers and magic numbers and embed their schematic, version and name as text, but
+ * cannot boot. Sizes are assumed, and the content is deterministic.
  */
 import { createHash } from 'node:crypto';
 
@@ -8,7 +8,7 @@ export interface SimAsset {
   readonly schematicId: string;
   readonly talos: string;
   readonly file: string;
-  /** For text files: what the real factory would write. */
+  /** The content of a text file, as the real factory would write it. */
   readonly text?: string;
 }
 

@@ -1,4 +1,4 @@
-/** The behaviours of the simulated Image Factory, and how they are known. */
+/** The simulated Image Factory's behaviours, and the evidence for each. */
 import type { Behaviour } from '../behaviours.ts';
 
 export const FACTORY_BEHAVIOURS: readonly Behaviour[] = [

@@ -1,6 +1,6 @@
 /**
- * The Image Factories of a simulated world, one for each address, and what its machines can pull from them. Each begins as the real one:
- * it knows only what was submitted to it.
+ * The Image Factories of a simulation, one per host, and image pulls from them. Like the real factory, each knows only the schematics
+ * submitted to it.
  */
 import { findExtension, shortName } from '../../catalog/extensions/extensions.ts';
 import type { Clock } from '../../base/system.ts';
@@ -10,11 +10,11 @@ import { createSimFactory, type SimFactory } from './factory.ts';
 export interface SimFactories {
   /** `factory.talos.dev`, `10.0.4.2:8080` */
   at(host: string): SimFactory;
-  /** The image that a machine gets from this reference. All images that no factory makes exist. */
+  /** Resolves an image reference. Every image outside a factory exists. */
   pull(reference: string): PulledImage;
-  /** Whether an ISO, a disk image or the like can be had at this address. */
+  /** Whether this URL serves an ISO, disk image or other asset. */
   hasImage(url: string): boolean;
-  /** A fetch in this world. */
+  /** A `fetch` that is answered by the simulated factories. */
   fetch(url: string, init?: RequestInit): Promise<Response>;
 }
 
@@ -44,7 +44,7 @@ function pull(at: SimFactories['at'], reference: string): PulledImage {
   if (name === undefined) return { kind: 'there' };
   const factory = at(name.host);
   const refusal = factory.whyNone(name.schematicId, name.talos);
-  // As containerd says it; only a 404 is "not found", and Talos soon gives up on that.
+  // These are containerd's error texts. Only a 404 gives "not found", which Talos soon stops retrying.
   if (refusal !== undefined)
     return refusal.status === 404
       ? { kind: 'missing', why: `${reference}: not found` }

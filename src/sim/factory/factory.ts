@@ -1,6 +1,6 @@
 /**
- * A simulated Image Factory: the HTTP API of image-factory 1.5 as far as Ichor uses it. Schematics, ids, refusals and headers are
- * read in its source and its docs; images are stand-ins (`assets.ts`), and which extensions it offers comes from the catalogue.
+ * A simulated Image Factory with the parts of the image-factory 1.5 HTTP API that Ichor uses. Schematics, ids, errors and headers follow its
+ * source and docs. Images are stand-ins (`assets.ts`), and extensions come from the catalogue.
  */
 import { createHash } from 'node:crypto';
 import { Hono } from 'hono';
@@ -26,7 +26,7 @@ import type { InstallerRegistry } from './registry.ts';
 
 export interface SimFactoryOptions {
   readonly clock: Clock;
-  /** With `v`; `every` for a world that goes on after this list was written. */
+  /** The Talos versions on offer, with a leading `v`. `every` also accepts future releases. */
   readonly versions?: readonly string[] | 'every';
   /** False: a private factory with its own extensions, to which nothing was submitted yet. */
   readonly isPublic?: boolean;
@@ -34,12 +34,12 @@ export interface SimFactoryOptions {
   readonly coldBuildMs?: number;
   /** Publishes checksums beside the images. */
   readonly isEnterprise?: boolean;
-  /** As image-factory 1.4.0 and before computes ids. */
+  /** Compute schematic ids as image-factory 1.4.0 and earlier do. */
   readonly isOlder?: boolean;
 }
 
 export interface SimFactory {
-  /** `app.request` is a fetch of this factory; it may be served on a socket as well. */
+  /** The HTTP app. Call `app.request` like `fetch`, or serve it on a socket. */
   readonly app: Hono;
   readonly faults: FaultPlan;
   /** Requests so far, `METHOD /path`. */
@@ -48,7 +48,7 @@ export interface SimFactory {
   schematic(id: string): Schematic | undefined;
   /** Marks the schematic of this id as submitted; its content is not known here. */
   rememberId(id: string): void;
-  /** Why it has no image of this schematic and Talos version. */
+  /** The refusal if the factory cannot build this schematic and Talos version. */
   whyNone(id: string, talos: string): FactoryRefusal | undefined;
 }
 
@@ -85,7 +85,7 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
       await next();
       return context.res;
     });
-    // Hono keeps the first answer unless it is taken away.
+    // Hono keeps the previous response unless it is cleared first.
     context.res = undefined;
     context.res = answer;
     return undefined;
@@ -225,7 +225,7 @@ function contentOf(wanted: Wanted): Buffer {
   });
 }
 
-/** As the enterprise edition writes it (siderolabs/image-factory enterprise/checksum). */
+/** A checksum line in the enterprise edition's format (siderolabs/image-factory enterprise/checksum). */
 function checksumLine(wanted: Wanted): string {
   return `${createHash('sha256').update(contentOf(wanted)).digest('hex')}  ${wanted.file}\n`;
 }

@@ -1,34 +1,34 @@
-/** Faults between a factory and its clients; set by tests and by `rehearse`, taken in order. */
+/** Faults between a factory and its clients. Tests and `rehearse` add them, and they apply in order. */
 import { sleep } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 
 export type FactoryFault =
   /** 200 with a web page instead of the file, as captive portals and proxies do. */
   | { readonly kind: 'web-page' }
-  /** 200 with these bytes: the setup's 9-byte "image". */
+  /** 200 with these bytes instead of the file, such as a 9-byte "image". */
   | { readonly kind: 'content'; readonly content: string }
-  /** The connection breaks after so many bytes. */
+  /** The connection breaks after `afterBytes`. */
   | { readonly kind: 'reset'; readonly afterBytes: number }
-  /** Bytes stop coming after so many, and the connection stays open. */
+  /** The download stalls after `afterBytes`, and the connection stays open. */
   | { readonly kind: 'stall'; readonly afterBytes: number }
-  /** One byte of the file is another. */
+  /** One byte of the file is corrupted. */
   | { readonly kind: 'flip'; readonly atByte: number }
   | { readonly kind: 'redirect'; readonly location: string }
-  /** The build takes so long; the answer comes after it. */
+  /** The response is delayed by `ms`, as during a slow build. */
   | { readonly kind: 'slow'; readonly ms: number }
   | { readonly kind: 'status'; readonly status: 400 | 401 | 402 | 403 | 404 | 500 | 503; readonly text: string };
 
 export interface PlannedFault {
-  /** Part of the path; the first fault that fits is taken. Files beside an image (`.sha256`) are affected only when they are named. */
+  /** A substring of the request path; the first matching fault applies. A `.sha256` file is affected only if named explicitly. */
   readonly path: string;
   readonly fault: FactoryFault;
-  /** How many requests it hits; 1 by default. */
+  /** How many requests the fault affects. Defaults to 1. */
   readonly times?: number;
 }
 
 export interface FaultPlan {
   add(planned: PlannedFault): void;
-  /** The fault for this request, counted off. */
+  /** Returns the fault for this request, and decrements its remaining count. */
   take(path: string): FactoryFault | undefined;
 }
 
@@ -45,7 +45,7 @@ export function createFaultPlan(): FaultPlan {
   };
 }
 
-/** The answer with the fault, made from the right one. */
+/** Applies the fault to the normal response. */
 export async function applyFault(
   fault: FactoryFault,
   clock: Clock,

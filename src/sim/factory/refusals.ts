@@ -1,5 +1,5 @@
 /**
- * Images that an Image Factory does not build, with its messages (siderolabs/image-factory internal/profile/profile.go,
+ * The cases in which an Image Factory refuses to build, with its error texts (siderolabs/image-factory internal/profile/profile.go,
  * internal/artifacts/manager.go).
  */
 import { findExtension } from '../../catalog/extensions/extensions.ts';
@@ -13,7 +13,7 @@ export interface FactoryRefusal {
 }
 
 export interface FactoryOffer {
-  /** Talos versions that it builds, with `v`; undefined: every one. */
+  /** The Talos versions on offer, with a leading `v`. Undefined means all. */
   readonly versions?: readonly string[];
   /** A private factory may have its own extensions. */
   readonly isPublic: boolean;
@@ -23,7 +23,7 @@ export function unknownSchematic(id: string): FactoryRefusal {
   return { status: 404, text: `schematic ID ${JSON.stringify(id)} not found` };
 }
 
-/** `talos` with `v`. */
+/** `talos` must have a leading `v`. */
 export function whyNoVersion(talos: string, { versions }: FactoryOffer): FactoryRefusal | undefined {
   const isThere = versions === undefined ? isWholeVersion(talos) : versions.includes(talos);
   return isThere ? undefined : { status: 404, text: `version ${talos.replace(/^v/, '')} is not available` };
@@ -46,7 +46,7 @@ export function whyNotBuilt(schematic: Schematic, talos: string, offer: FactoryO
 
 function hasExtension(name: string, talos: string, { isPublic }: FactoryOffer): boolean {
   const { kind } = findExtension(name, talos);
-  // The catalogue ends with the Talos that it was written for.
+  // The catalogue does not list the extensions of newer Talos versions.
   const isCatalogued = releaseOf(talos) !== undefined && !isNewerThanCatalogue(talos);
   return kind === 'unknown' ? !isPublic || !isCatalogued : kind !== 'unavailable';
 }

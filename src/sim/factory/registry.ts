@@ -1,6 +1,6 @@
 /**
- * The registry side of the simulated factory: installer images of every platform for a schematic and version, as an index of amd64 and
- * arm64 with one small layer each that says what it is. Assumed in content, read in form (OCI distribution specification).
+ * The simulated factory's registry. Each installer image is an index of amd64 and arm64 with one small layer that identifies it. The content
+ * is made up; the format follows the OCI distribution specification.
  */
 import { createHash } from 'node:crypto';
 import type { Context } from 'hono';
@@ -40,7 +40,7 @@ const CONFIG = 'application/vnd.oci.image.config.v1+json';
 const LAYER = 'application/vnd.oci.image.layer.v1.tar';
 
 export interface InstallerRegistry {
-  /** `reference` must be a version here; digests are known once their index was asked for. */
+  /** A digest resolves only after its index has been requested by version. */
   answer(name: InstallerName, context: Context): Response;
 }
 

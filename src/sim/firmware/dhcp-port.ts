@@ -1,22 +1,22 @@
-/** Port 68 of this computer for all its simulated machines: each hears the answers to its own questions. */
+/** Shares this computer's DHCP client port (68) among the simulated machines. Each receives only the replies to its own requests. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { readReply, type DhcpReply } from './dhcp.ts';
 
 export interface DhcpPort {
-  /** To everybody, or to port 4011 of one server. */
+  /** Broadcasts the message, or sends it to port 4011 of `server`. */
   send(message: Buffer, server?: string): void;
-  /** Returns the function that ends it. */
+  /** Subscribes to the replies for a transaction id. Returns the unsubscribe function. */
   hear(xid: number, listener: (reply: DhcpReply) => void): () => void;
   close(): void;
 }
 
-/** `address`: of the interface through which the machines speak. */
+/** `address` selects the interface that the machines use. */
 export async function openDhcpPort(address: string): Promise<DhcpPort> {
   const sockets: Socket[] = [];
   const listeners = new Map<number, (reply: DhcpReply) => void>();
   const open = async (at: string | undefined): Promise<Socket> => {
-    // A rack that is switched on hears a thousand answers within a moment.
+    // Use a large buffer, since a rack that boots at once gets a thousand replies in a burst.
     const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 4 * 2 ** 20 });
     sockets.push(socket);
     socket.on('message', (message) => {
@@ -33,7 +33,7 @@ export async function openDhcpPort(address: string): Promise<DhcpPort> {
     for (const socket of sockets.splice(0)) socket.close();
   };
   try {
-    // Broadcasts are heard at all addresses only, and leave through the interface whose address the socket has.
+    // Two sockets are needed: one on all addresses to receive broadcasts, and one on the interface's address to send them.
     await open(undefined);
     const speaker = await open(address);
     speaker.setBroadcast(true);

@@ -1,6 +1,6 @@
 /**
- * DHCP as firmware speaks it when it boots from the network, and how it chooses among the answers. Written apart from the boot server's code,
- * so that one mistake is not made on both sides.
+ * The firmware's DHCP client for network boot, and its choice among offers. It shares no code with the boot server, so that a bug cannot hide
+ * on both sides.
  */
 
 export interface Hardware {
@@ -11,7 +11,7 @@ export interface Hardware {
 
 export interface DhcpQuestion extends Hardware {
   readonly xid: number;
-  /** Asks for an address, or takes the one that `server` offered. */
+  /** The offer to accept with a DHCPREQUEST. If absent, the message is a DHCPDISCOVER. */
   readonly accepts?: { readonly address: string; readonly server: string };
   /** iPXE asks once more after the firmware has loaded it. */
   readonly isIpxe: boolean;
@@ -35,7 +35,7 @@ export function writeQuestion({ mac, uuid, arch, xid, accepts, isIpxe }: DhcpQue
     [94, Buffer.of(1, 3, 0)],
     [97, Buffer.concat([Buffer.of(0), smbiosUuid(uuid)])],
     ...(isIpxe ? ([[77, Buffer.from('iPXE')]] as const) : []),
-    // Its features: HTTP among them.
+    // iPXE's feature flags, including HTTP.
     ...(isIpxe ? ([[175, Buffer.of(0x13, 1, 1, 0x15, 1, 1, 0x24, 1, 1)]] as const) : []),
   ];
   const written = options.map(([code, value]) => Buffer.concat([Buffer.of(code, value.length), value]));
@@ -45,25 +45,25 @@ export function writeQuestion({ mac, uuid, arch, xid, accepts, isIpxe }: DhcpQue
 export interface DhcpReply {
   readonly type: number;
   readonly xid: number;
-  /** The address that it gives; absent: a proxy, which only sends the boot information. */
+  /** The offered address. Absent for a proxy, which sends only boot information. */
   readonly address?: string;
   readonly prefix?: number;
   readonly gateway?: string;
-  /** Its own address. */
+  /** The DHCP server's address. */
   readonly server: string;
-  /** Where the file lies. */
+  /** The server that hosts the boot file. */
   readonly next: string;
   readonly file: string;
   readonly isPxe: boolean;
-  /** Sub-option 6 of option 43: whether there is anything of PXE's own in it. */
+  /** PXE discovery control (sub-option 6 of option 43). Its presence marks a full PXE reply. */
   readonly control?: number;
-  /** The first item of its boot menu is "this machine's own disk", and is taken without asking anybody. */
+  /** True if the boot menu's first item is "local boot" and is chosen without a prompt. */
   readonly isLocalBoot: boolean;
   /** Sub-option 1 of iPXE's option 175; 0 where it is absent. */
   readonly priority: number;
 }
 
-/** Undefined for what firmware does not take for an answer: EDK2 wants a message type and a server. */
+/** Returns undefined for a reply that firmware would ignore. EDK2 requires a message type and a server id. */
 export function readReply(message: Buffer): DhcpReply | undefined {
   if (message.length < 241 || message[0] !== 2 || message.toString('hex', 236, 240) !== '63825363') return undefined;
   const options = optionsIn(message.subarray(240));
@@ -96,12 +96,12 @@ export function readReply(message: Buffer): DhcpReply | undefined {
 
 export type BootChoice =
   | { readonly kind: 'file'; readonly lease: DhcpReply; readonly from: DhcpReply }
-  /** The answer names no file: it is asked for at port 4011. */
+  /** The offer names no file, so the client must request one on port 4011. */
   | { readonly kind: 'ask'; readonly lease: DhcpReply; readonly from: DhcpReply };
 
 /**
- * By the order of EDK2 (PxeBcDhcp4.c): who gives the address and speaks PXE, an address and a proxy that speaks it, and last a DHCP server that
- * only names a file. Undefined while there is nothing to boot from.
+ * Ranks offers as EDK2 does (PxeBcDhcp4.c): a PXE server that also leases, then a lease plus a PXE proxy, and last a plain DHCP server that
+ * names a file. Undefined if no offer is bootable yet.
  */
 export function chooseBoot(offers: readonly DhcpReply[]): BootChoice | undefined {
   const leases = offers.filter(({ address }) => address !== undefined);
@@ -147,7 +147,7 @@ function addressBytes(address: string): Buffer {
   return Buffer.from(address.split('.').map(Number));
 }
 
-/** On the wire as in SMBIOS: the first three groups are little-endian. */
+/** Encodes a UUID in SMBIOS byte order, with the first three groups little-endian. */
 function smbiosUuid(uuid: string): Buffer {
   const bytes = Buffer.from(uuid.replaceAll('-', ''), 'hex');
   bytes.subarray(0, 4).reverse();

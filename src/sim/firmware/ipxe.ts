@@ -1,15 +1,15 @@
 /**
- * Reads iPXE scripts as iPXE does, as far as generated boot scripts go: commands of the 2019 builds, `&&`, `||` and `;`, labels, settings in `${…}`,
- * `chain` over HTTP. A word that those builds do not know ends the run with an error, as an old ROM would.
+ * Interprets the subset of iPXE that the generated scripts use: commands of the 2019 builds, `&&`, `||` and `;`, labels, `${…}` settings, and
+ * `chain` over HTTP. Any other command is an error, as on an old ROM.
  */
 
 export interface IpxeMachine {
   /** `netX/mac`, `uuid`, `serial` … */
   readonly settings: Readonly<Record<string, string>>;
   readonly fetch: (url: string) => Promise<Response>;
-  /** Waits as for a key at the machine, which is never pressed. Without it a prompt is over at once. */
+  /** Waits out a prompt's timeout; no key is ever pressed. If absent, prompts return at once. */
   readonly wait?: (ms: number) => Promise<void>;
-  /** Asks DHCP for `ifconf`, and returns the settings that came; undefined where no server answers. */
+  /** Runs DHCP for `ifconf` and returns the resulting settings, or undefined if no server answers. */
   readonly configure?: () => Promise<Readonly<Record<string, string>> | undefined>;
 }
 
@@ -18,7 +18,7 @@ export type IpxeOutcome =
       readonly kind: 'boot';
       readonly kernel: string;
       readonly args: readonly string[];
-      /** URL by the name that the kernel line may give it. */
+      /** Initrd URLs, keyed by the name that the kernel command line uses. */
       readonly initrds: Readonly<Record<string, string>>;
       readonly fetched: readonly string[];
       readonly content: Buffer;
@@ -95,8 +95,8 @@ async function runLines(
 }
 
 /**
- * From left to right: after `&&` only when all went well, after `||` only when not, after `;` always. Nothing at all is well done. Settings are
- * expanded after the line is split, so that each stays one word.
+ * Runs commands left to right with shell semantics for `&&`, `||` and `;`. An empty command succeeds. Settings are expanded after splitting,
+ * so each stays one word.
  */
 async function runLine(run: Run, line: string, depth: number): Promise<Step> {
   let step: Step = { kind: 'ok' };

@@ -1,7 +1,6 @@
 /**
- * The steps of a machine from power to kernel when its firmware boots from the network: an address, a boot file by TFTP, iPXE and its
- * scripts. Everything really goes over the network of this computer; only the time in which firmware would wait for further offers is left
- * out.
+ * A simulated network boot from power-on to the kernel: DHCP, the boot file over TFTP, then iPXE and its scripts. It uses this computer's real
+ * network, and only skips the firmware's wait for further offers.
  */
 import { request } from 'node:http';
 import { networkInterfaces } from 'node:os';
@@ -23,7 +22,7 @@ export type NetworkBoot =
       readonly kind: 'image';
       readonly talos: string;
       readonly schematic: string;
-      /** Absent: what is built into a signed image. */
+      /** Absent for a signed image, whose command line is built in. */
       readonly commandLine?: readonly string[];
       readonly lease: DhcpReply;
     }
@@ -32,16 +31,16 @@ export type NetworkBoot =
 
 export interface NetworkBootParts {
   readonly port: DhcpPort;
-  /** Of the interface: for machines whose lease this computer does not have. */
+  /** The interface's address. It is the source address if this computer does not own the machine's leased address. */
   readonly address: string;
-  /** Real time, because the boot server that answers runs in it. */
+  /** A real-time clock, because the boot server runs in real time. */
   readonly clock: Clock;
-  /** Number of a request; the same machine never uses one twice. */
+  /** Returns a fresh DHCP transaction id. */
   nextXid(): number;
   print(line: string): void;
 }
 
-/** How long EDK2 waits for answers to its first, second, third and last question (PxeBcDhcp4.c, as PXE 2.1 wants it). */
+/** EDK2's timeouts for its four DHCP attempts (PxeBcDhcp4.c, as specified by PXE 2.1). */
 const WAITS_MS = [4_000, 8_000, 16_000, 32_000];
 
 export async function bootFromNetwork(
@@ -74,7 +73,7 @@ async function runLoadedIpxe(
   if (choice === undefined) return { kind: 'next', why: 'iPXE: No configuration methods succeeded' };
   const { lease } = choice;
   const from = preferredByIpxe(choice);
-  // iPXE takes a file name only beside the address of its server (dhcp.c, dhcp_has_pxeopts).
+  // iPXE accepts a file name only together with a server address (dhcp.c, dhcp_has_pxeopts).
   if (!from.file.startsWith('http://') || from.next === '')
     return { kind: 'next', why: `iPXE: nothing to boot from (${from.file || 'no file'})` };
   const own = ownAddress(parts, lease);
@@ -92,11 +91,11 @@ async function runLoadedIpxe(
   if (outcome.kind === 'local') return { kind: 'next', why: `iPXE: ${outcome.said.at(-1) ?? 'booting from the disk'}` };
   if (outcome.kind === 'exit') return { kind: 'next', why: `iPXE ended with status ${outcome.status}` };
   const image = identifyAsset(outcome.content);
-  if (image === undefined) return { kind: 'next', why: `${outcome.kernel} is no kernel that can be simulated` };
+  if (image === undefined) return { kind: 'next', why: `${outcome.kernel} is not a kernel that can be simulated` };
   return { kind: 'image', talos: image.talos, schematic: image.schematicId, commandLine: outcome.args, lease };
 }
 
-/** Unlike EDK2, iPXE takes the DHCP server's boot file before that of a proxy with no higher priority (core/settings.c). */
+/** Unlike EDK2, iPXE prefers the DHCP server's boot file unless the proxy has a higher priority (core/settings.c). */
 function preferredByIpxe({ lease, from }: BootChoice): DhcpReply {
   return lease.file !== '' && from.priority <= lease.priority ? lease : from;
 }
@@ -107,7 +106,7 @@ async function askDhcp(
   isIpxe: boolean,
   signal: AbortSignal,
 ): Promise<BootChoice | undefined> {
-  // What is sent again is the same packet (Dhcp4Io.c), so that a late answer to the first one counts.
+  // Retries resend the same packet (Dhcp4Io.c), so a late reply to an earlier attempt still counts.
   const xid = parts.nextXid();
   const message = writeQuestion({ ...hardware, xid, isIpxe });
   for (const ms of WAITS_MS) {
@@ -130,10 +129,10 @@ async function askDhcp(
 interface Exchange {
   readonly xid: number;
   readonly message: Buffer;
-  /** Of the replies that count. */
+  /** The DHCP message type of the expected replies. */
   readonly type: number;
   readonly ms: number;
-  /** Absent: everybody. */
+  /** The destination. If absent, the message is broadcast. */
   readonly to?: string;
 }
 
@@ -165,7 +164,7 @@ function ownAddress({ address }: NetworkBootParts, lease: DhcpReply): string {
   return lease.address !== undefined && own.includes(lease.address) ? lease.address : address;
 }
 
-/** `fetch` cannot choose its own address. */
+/** Uses `node:http`, because `fetch` cannot set the source address. */
 function fetchFrom(localAddress: string, url: string, signal: AbortSignal): Promise<Response> {
   return new Promise((resolve, reject) => {
     const asked = request(url, { localAddress, agent: false, signal }, (answer) => {

@@ -1,4 +1,4 @@
-/** Fetches a file by TFTP as EDK2 does: first its size, which it breaks off, then the file in windows of four blocks. */
+/** Fetches a file by TFTP as EDK2 does: an aborted request to learn the size, then the download in windows of four blocks. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, type Clock } from '../../base/system.ts';
@@ -7,7 +7,7 @@ export interface TftpErrand {
   readonly server: string;
   readonly port?: number;
   readonly file: string;
-  /** Where the answers come to. */
+  /** The local address to bind to. */
   readonly from: string;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -15,12 +15,12 @@ export interface TftpErrand {
 
 const BLOCK_BYTES = 1_468;
 const WINDOW = 4;
-/** Of a server that answers no options (RFC 1350). */
+/** The defaults for a server that ignores options (RFC 1350). */
 const PLAIN = { blockBytes: 512, window: 1 };
-/** Without a packet; a whole file takes as long as it likes. */
+/** Idle timeout between packets. The transfer as a whole has no limit. */
 const PATIENCE_MS = 4_000;
 
-/** Rejects with what the firmware would say. */
+/** Rejects with the firmware's error text. */
 export async function fetchTftp(errand: TftpErrand): Promise<Buffer> {
   const size = await ask(errand, ['tsize', '0'], probeSize);
   const content = await ask(errand, [], receiveBlocks);
@@ -70,7 +70,6 @@ async function ask<T>(
   }
 }
 
-/** A lease that this computer does not have is no reason to stay away: the packets then come from its own address. */
 async function bound(socket: Socket, address: string): Promise<void> {
   const listening = once(socket, 'listening');
   socket.bind(0, address);

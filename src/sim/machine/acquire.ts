@@ -1,7 +1,6 @@
 /**
- * Where a starting machine looks for its config, one source after the other until one is complete: its disk, `talos.config.early`,
- * `talos.config`, `talos.config.inline`, and at last a client that applies one in maintenance (siderolabs/talos
- * controllers/config/acquire.go).
+ * Config acquisition at boot. Sources are tried in order until one is complete: the disk, `talos.config.early`, `talos.config`,
+ * `talos.config.inline`, and finally maintenance mode (siderolabs/talos controllers/config/acquire.go).
  */
 import { messageOf } from '../../base/errors.ts';
 import { maintenanceStartMs } from '../versions.ts';
@@ -10,7 +9,7 @@ import { inlineConfigOf } from './inline-config.ts';
 import { emit, machineOf, runOf, startJob, updateRun, type Turn } from './turn.ts';
 import type { ConfigValidator } from './validate.ts';
 
-/** Once the kernel runs. */
+/** Called once the kernel is running. */
 export function acquireConfig(turn: Turn): void {
   const { installation } = machineOf(turn);
   const stored = installation?.config;
@@ -19,14 +18,14 @@ export function acquireConfig(turn: Turn): void {
   else waitForMaintenance(turn);
 }
 
-/** STATE is empty: the kernel arguments come next. */
+/** Looks for a config in the kernel arguments. Called if STATE is empty. */
 export function obeyCommandLine(turn: Turn): void {
   if (takeInline(turn, 'talos.config.early')) return;
   if (downloadAddress(turn) === undefined) afterPlatform(turn);
   else updateRun(turn, { isFetchingConfig: true });
 }
 
-/** The address in `talos.config`, on the platform that fetches one by itself. */
+/** The URL in `talos.config`. Only the metal platform downloads it. */
 function downloadAddress(turn: Turn): string | undefined {
   const value = argumentOf(commandLineOf(turn), 'talos.config');
   return machineOf(turn).definition.platform !== 'metal' || value === 'none' || value === 'metal-iso'
@@ -34,7 +33,7 @@ function downloadAddress(turn: Turn): string | undefined {
     : value;
 }
 
-/** Handles the answer from `talos.config`; returns the reason where Talos does not accept it, and then starts again. */
+/** Handles the response from `talos.config`. Returns the reason if Talos rejects it, after which Talos starts over. */
 export function takeDownloaded(turn: Turn, text: string, validator: ConfigValidator): string | undefined {
   if (text === '') return 'config not found';
   const verdict = validator(text, { version: runOf(turn).version, mode: 'metal' });
@@ -74,13 +73,13 @@ function takeInline(turn: Turn, key: string): boolean {
     const text = inlineConfigOf(commandLineOf(turn), key);
     return text !== undefined && take(turn, text);
   } catch (reason) {
-    // Talos starts again for ever; the event is the only sign of it.
+    // Talos retries forever, and only this event reveals the error.
     emit(turn, { kind: 'config-error', error: `${key}: ${messageOf(reason)}`, phase: 'load' });
     return true;
   }
 }
 
-/** Whether the machine has a complete config and continues; an incomplete one takes effect until the next source replaces it. */
+/** Loads a config and returns whether it is complete. An incomplete one applies until the next source replaces it. */
 function take(turn: Turn, text: string): boolean {
   const facts = turn.read(text);
   if (!facts.isComplete) {

@@ -49,7 +49,7 @@ export function applyConfiguration(
       'FailedPrecondition',
       'configuration was already applied and node is rebooting, cannot apply more configuration changes until next reboot',
     );
-  // Before anything is looked at: a dry run or a config that is refused also leaves the tried one where it is.
+  // This happens before validation, so even a dry run or a rejected config cancels the rollback of a tried config.
   if (request.mode !== 'try') endTrial(turn);
   const run = runOf(turn);
   const mode = effectiveMode(request.mode, isMaintenance, run);
@@ -88,7 +88,7 @@ function carryOut(turn: Turn, { request, resolved, how, verdict }: Decision): Ap
       return reply(how);
     case 'try': {
       const timeout = request.tryTimeoutMs ?? 60_000;
-      // The running config, which may itself be only tried.
+      // Roll back to the running config, which may itself be a tried one.
       updateRun(turn, { trial: { previous: runOf(turn).config } });
       activate(turn, { text: request.text, facts });
       startJob(turn, 'end-trial', timeout);
@@ -108,7 +108,7 @@ function carryOut(turn: Turn, { request, resolved, how, verdict }: Decision): Ap
   }
 }
 
-/** A complete config on a node in maintenance starts the boot; anything else only takes effect. */
+/** Activates a config. A complete config on a node in maintenance mode also starts the boot. */
 function activate(turn: Turn, config: ActiveConfig): void {
   if (config.facts.isComplete && runOf(turn).config?.facts.isComplete !== true) {
     activateConfig(turn, config.text);
@@ -120,7 +120,7 @@ function activate(turn: Turn, config: ActiveConfig): void {
   refreshStatus(turn);
 }
 
-/** The time of a tried config is over, or another config took its place. */
+/** Rolls a tried config back to the previous one. */
 export function revertTrial(turn: Turn): void {
   const { trial } = runOf(turn);
   if (trial === undefined) return;
@@ -137,7 +137,7 @@ function endTrial(turn: Turn): void {
   endJob(turn, 'end-trial');
 }
 
-/** The maintenance server of 1.11 and 1.12: any served mode just loads the config, and the reply says nothing. */
+/** The maintenance server of 1.11 and 1.12. Every supported mode just loads the config, and the reply has no details. */
 function applyToSmallServer(turn: Turn, request: ApplyRequest, validator: ConfigValidator): ApplyReply | Refusal {
   const served: readonly ApplyMode[] = ['try', 'reboot', 'auto'];
   const run = runOf(turn);
@@ -190,7 +190,7 @@ function judge(verdict: Verdict, run: Run, { isMaintenance, text }: Judged): Ref
   return undefined;
 }
 
-/** The effect of the requested mode before the change itself is checked. */
+/** Normalises or rejects the requested mode, before the config is examined. */
 function effectiveMode(mode: ApplyMode, isMaintenance: boolean, run: Run): ApplyMode | Refusal {
   if (typeof mode === 'number')
     return refusesUnknownApplyMode(run.version)
@@ -236,7 +236,7 @@ function validationMode(turn: Turn): 'metal' | 'cloud' | 'container' {
   return platform === 'metal' ? 'metal' : 'cloud';
 }
 
-/** Go's way of writing a duration. */
+/** Formats a duration as Go does. */
 function goDuration(ms: number): string {
   const seconds = ms / 1000;
   const hours = Math.floor(seconds / 3600);

@@ -23,7 +23,7 @@ export function storeConfig(turn: Turn, text: string): void {
   countRevision(turn, 'persistent');
 }
 
-/** Shows which of the two configs came last. */
+/** Bumps a config's revision and timestamp, which show whether the active or the persistent config is newer. */
 export function countRevision(turn: Turn, id: 'active' | 'persistent'): void {
   const { revisions = {} } = runOf(turn);
   const version = (revisions[id]?.version ?? 0) + 1;
@@ -66,14 +66,14 @@ export function activateConfig(turn: Turn, text: string): void {
   startBootSequence(turn);
 }
 
-/** The network around a new node is as its config expects it. */
+/** Assumes that the network around a new node matches its first config. */
 function fitSurroundings(turn: Turn, facts: ConfigFacts): void {
   const { surroundings: _, ...bare } = machineOf(turn);
   const network = networkOf(bare, facts.network, turn.world.seed);
   updateMachine(turn, { surroundings: surroundingsFor(network, bare.definition.networks) });
 }
 
-/** The last stream over the maintenance API is closed: nothing keeps the secured one waiting any more. */
+/** Called when the last maintenance stream closes, so that the secured API can start early. */
 export function hastenHandover(turn: Turn): void {
   const { run, jobs } = machineOf(turn);
   const due = jobs['secure-api'];

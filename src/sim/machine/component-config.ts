@@ -34,7 +34,7 @@ export function componentImage({ images }: ConfigFacts, component: Component): s
   }[component];
 }
 
-/** A different version for each content. Real ones count up; only the difference may be relied on. */
+/** A version derived from the content. Real versions count up, so callers may rely only on inequality. */
 export function componentVersion(facts: ConfigFacts, component: Component): number {
   return 1 + Number.parseInt(seededHex('config-version', JSON.stringify(componentSpec(facts, component)), 3), 16);
 }

@@ -1,8 +1,8 @@
-/** Which machines have to look around after their cluster has changed. With all of them each time, 1,000 machines would take minutes to come up. */
+/** Finds the machines that must reconcile after a cluster change. Reconciling all of them every time would take minutes for 1,000 machines. */
 import { fieldsOf } from '../../base/record.ts';
 import type { ClusterState, World } from './turn.ts';
 
-/** A worker does nothing about the Node of another machine. */
+/** Workers do not react to changes in other machines' Nodes. */
 export function concernedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
   const owners = new Set<string | undefined>();
   if (Object.values(clusters).every((cluster) => differInLeasesOnly(before[cluster.id], cluster))) return [];
@@ -18,7 +18,7 @@ export function concernedMachines(before: World['clusters'], { clusters, machine
   );
 }
 
-/** No machine reads the Leases that clients write, and a run renews its own every few seconds. */
+/** Lease changes are ignored: no machine reads them, and an Ichor run renews its Lease every few seconds. */
 function differInLeasesOnly(one: ClusterState | undefined, other: ClusterState): boolean {
   if (one === undefined || one === other || !differOnlyIn(['written', 'resourceVersion'], one, other)) return false;
   const [was, is] = [one.kubernetes.written, other.kubernetes.written];

@@ -4,7 +4,7 @@ import { at, textMapAt, treeAt, type Tree } from './tree.ts';
 
 export interface ComponentWish {
   readonly extraArgs: Readonly<Record<string, string>>;
-  /** All other settings whose change restarts it: environment, volumes, resources, config files. */
+  /** All other settings that restart the component when changed: environment, volumes, resources, config files. */
   readonly rest: Tree;
 }
 
@@ -21,7 +21,7 @@ export function componentWishes(legacy: Tree | undefined, kind: Kind): Component
   const endpoint = at(cluster, 'controlPlane', 'endpoint') ?? at(kind('KubeClusterConfig'), 'endpoint');
   return {
     kubelet: wishOf(treeAt(legacy, 'machine', 'kubelet'), kind('KubeletConfig'), {
-      // It reaches the API by one of them (siderolabs/talos secrets/kubelet.go).
+      // The kubelet reaches the API server through KubePrism or the endpoint (siderolabs/talos secrets/kubelet.go).
       server: kubePrism ?? endpoint,
       schedules: at(cluster, 'allowSchedulingOnControlPlanes'),
       credentials: kind('KubeCredentialProviderConfig'),

@@ -1,6 +1,6 @@
 /**
- * The network that a machine config asks for, from v1alpha1's `machine.network` and from the network documents of 1.12 and later.
- * Bonds, bridges and VLANs are kept as links of their own; what lies beneath them loses its addresses.
+ * Reads the desired network from v1alpha1's `machine.network` and from the network documents of 1.12 and later. Bonds, bridges and VLANs
+ * become separate links, and member links lose their addresses.
  */
 import { isRecord, optional } from '../../base/record.ts';
 import { firewallWish, type FirewallWish } from './firewall.ts';
@@ -17,7 +17,7 @@ export interface LinkWish {
   readonly gateways: readonly string[];
   /** The metrics of those default routes that have one, by gateway. */
   readonly metrics?: Readonly<Record<string, number>>;
-  /** Other than default routes by a gateway. */
+  /** All routes except default routes through a gateway. */
   readonly routes?: readonly RouteWish[];
   readonly members: readonly string[];
   readonly parent?: string;
@@ -25,7 +25,7 @@ export interface LinkWish {
   readonly vip?: string | undefined;
 }
 
-/** Either may be empty. */
+/** Either field may be empty. */
 export interface RouteWish {
   readonly destination: string;
   readonly gateway: string;
@@ -33,10 +33,10 @@ export interface RouteWish {
 
 export interface NetworkWishes {
   readonly links: readonly LinkWish[];
-  /** Absent without any rule. */
+  /** Absent if the config has no firewall documents. */
   readonly firewall?: FirewallWish;
   readonly hostname?: string;
-  /** `stable` makes a name out of the machine's identity. */
+  /** `stable` derives the hostname from the machine's identity. */
   readonly autoHostname: 'stable' | 'off' | 'unset';
   readonly nameservers: readonly string[];
   readonly searchDomains: readonly string[];
@@ -45,7 +45,7 @@ export interface NetworkWishes {
   /** All VIP documents. */
   readonly vipDocuments: readonly { readonly ip: string; readonly link: string }[];
   readonly aliases: readonly { readonly name: string; readonly match: string }[];
-  /** Some link or DHCP document exists: links without one do no DHCP. */
+  /** True if any link or DHCP document exists, which turns off default DHCP on all links. */
   readonly turnsDefaultDhcpOff: boolean;
 }
 

@@ -2,10 +2,10 @@
 import { at, listAt, textAt, textsAt, type Tree } from './tree.ts';
 import { seededHex } from '../seeded.ts';
 
-/** What the static pods of a control plane are started with. All certificates and keys are PEM. */
+/** The secrets that a control plane's static pods start with. All certificates and keys are PEM. */
 export interface KubernetesSecrets {
   readonly ca: { readonly crt: string; readonly key?: string } | undefined;
-  /** With the issuing CA first. */
+  /** The issuing CA comes first. */
   readonly acceptedCas: readonly string[];
   readonly aggregatorCas: readonly string[];
   /** The private key that signs, then further public keys. */

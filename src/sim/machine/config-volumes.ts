@@ -9,7 +9,7 @@ export interface VolumeWish {
   readonly label: 'system-volume' | 'user-volume' | 'raw-volume' | 'swap-volume' | 'existing-volume';
   readonly wave: -1 | 0;
   readonly type: 'partition' | 'disk' | 'directory';
-  /** CEL that chooses the disk. For `existing-volume` over the volume, not the disk. */
+  /** The CEL disk selector. For `existing-volume` it selects a volume instead. */
   readonly match: string;
   readonly minBytes: number;
   readonly maxSize?: MaxSize;
@@ -18,11 +18,11 @@ export interface VolumeWish {
   readonly isEncrypted: boolean;
   /** Digests of its encryption keys. */
   readonly keys?: readonly string[];
-  /** Under which it is mounted; absent for what is not mounted. */
+  /** The mount point, if the volume is mounted. */
   readonly target?: string;
 }
 
-/** Of what is free where the partition is made (≥1.12 relative, ≥1.13 negative). */
+/** A size limit. Percentages (1.12+) and negative sizes (1.13+) are relative to the free space. */
 export type MaxSize =
   | { readonly kind: 'bytes'; readonly bytes: number }
   | { readonly kind: 'percent'; readonly percent: number }
@@ -33,7 +33,7 @@ const STATE_SIZE = 100 * MIB;
 const EPHEMERAL_MIN = 2048 * MIB;
 const USER_MIN = 100 * MIB;
 
-/** In the order of provisioning: wave, what does not grow first, the smaller maximum, the id (volumes.CompareVolumeConfigs). */
+/** The volumes in provisioning order: by wave, then non-growing first, then smaller maximum, then id (volumes.CompareVolumeConfigs). */
 export function volumeWishes(documents: readonly Tree[]): readonly VolumeWish[] {
   const wishes = [state(documents), ephemeral(documents), ...documents.flatMap(ofDocument)];
   return wishes.toSorted(

@@ -35,7 +35,7 @@ export interface TaintFacts {
   readonly effect: string;
 }
 
-/** Means the version that Talos uses where a config names no image. */
+/** A placeholder for Talos' default version, used if the config names no image. */
 export const DEFAULT_TAG = 'v0.0.0';
 
 export interface ComponentImages {
@@ -56,7 +56,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly endpoint?: string;
   readonly clusterId?: string;
   readonly clusterSecret?: string;
-  /** Tells clusters apart: machines whose configs share it form one. */
+  /** Identifies the cluster: machines with the same key belong together. */
   readonly clusterKey: string;
   readonly isDiscoveryOn: boolean;
   readonly talosCa?: PemPairFacts;
@@ -72,7 +72,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly images: ComponentImages;
   readonly cni: 'flannel' | 'none' | 'custom';
   readonly hasProxy: boolean;
-  /** Of kube-proxy, as the config names them. */
+  /** The kube-proxy arguments from the config. */
   readonly proxyArgs: Readonly<Record<string, string>>;
   readonly hasCoreDns: boolean;
   readonly podCidrs: readonly string[];
@@ -83,7 +83,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly taints: readonly TaintFacts[];
   readonly schedulesOnControlPlane: boolean;
   readonly extensionServices: readonly string[];
-  /** In the order of provisioning. */
+  /** The volumes in provisioning order. */
   readonly volumes: readonly VolumeWish[];
   readonly kernelModules: readonly string[];
   readonly sysctls: Readonly<Record<string, string>>;
@@ -227,7 +227,7 @@ function proxyFacts(
       ? flagAt(legacy, 'cluster', 'proxy', 'disabled') !== true
       : document !== undefined && flagAt(document, 'enabled') !== false,
     proxyArgs: {
-      // With its document, kube-proxy is started with a configuration file (siderolabs/talos k8s/control_plane.go).
+      // With a KubeProxyConfig document, kube-proxy starts with a configuration file (siderolabs/talos k8s/control_plane.go).
       ...(document === undefined ? {} : { config: '/var/lib/kube-proxy/config.conf' }),
       ...textMapAt(legacy, 'cluster', 'proxy', 'extraArgs'),
       ...textMapAt(document, 'extraArgs'),
@@ -347,7 +347,7 @@ function kubernetesCa(legacy: Tree | undefined, document: Tree | undefined): Pem
   return crt === undefined ? undefined : { crt, ...optional('key', textAt(treeAt(document, 'issuingCA'), 'key')) };
 }
 
-/** `{crt, key}` of base64 over PEM. */
+/** Decodes a `{crt, key}` pair of base64-encoded PEM. */
 function encodedPair(value: unknown): PemPairFacts | undefined {
   const crt = textAt(value, 'crt');
   if (crt === undefined) return undefined;
@@ -363,7 +363,7 @@ function digest(text: string): string {
   return createHash('sha256').update(text).digest('base64');
 }
 
-/** A property that is left out when there is nothing to say. */
+/** Returns `{ [key]: value }`, or an empty object if the value is undefined. */
 function optional<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
   const found: { [P in K]?: V } = {};
   if (value !== undefined) found[key] = value;

@@ -1,4 +1,4 @@
-/** What sets a node in a container apart: it shares the kernel of its host, and only its runtime can start, replace or wipe it. */
+/** Nodes that run in containers. They share the host's kernel, and only the container runtime can start, replace or wipe them. */
 import { IchorError } from '../../base/errors.ts';
 import type { Machine, Run } from './state.ts';
 import { machineOf, updateMachine, type Turn } from './turn.ts';
@@ -10,12 +10,12 @@ export function isContainer({ definition }: Pick<Machine, 'definition'>): boolea
   return definition.platform === 'container';
 }
 
-/** As /proc has it: a container that starts again still has that of its host. */
+/** The boot id in /proc. A container always shows its host's, even after a restart. */
 export function kernelBootId(machine: Machine, run: Run): string {
   return isContainer(machine) ? HOST_BOOT_ID : run.bootId;
 }
 
-/** A stopped container is made anew: from another image of Talos, without some of its volumes, or both. */
+/** Recreates a stopped container with a different Talos image, with some volumes wiped, or both. */
 export function recreateContainer(turn: Turn, { talos, wipe = [] }: ContainerChange): void {
   const machine = machineOf(turn);
   let { installation } = machine;

@@ -21,7 +21,7 @@ export function acceptedRoutes(wanted: readonly DefaultRoute[]): readonly Defaul
   );
 }
 
-/** Packets take the lowest metric, also when that gateway is dead. */
+/** Packets take the route with the lowest metric, even if its gateway is dead. */
 export function usedRoutes(routes: readonly DefaultRoute[]): readonly DefaultRoute[] {
   return routes.filter((route) => otherGateways(route, routes).every((other) => metricOf(other) >= metricOf(route)));
 }

@@ -1,11 +1,11 @@
 /**
- * Which devices of a simulated machine work: its driver is in the base image or in an extension of the image that runs, and where nothing
- * else loads it, in the config. What shows itself of them: modules, files, lines of the kernel log.
+ * Decides which devices work, and derives their modules and kernel log lines. A device works if the running image has its driver and, for
+ * drivers that do not autoload, the config lists it.
  */
 import type { DeviceDefinition } from '../definition.ts';
 import type { RunningView } from './resources/resource.ts';
 
-/** Short names. */
+/** The extensions of the running image, without the `siderolabs/` prefix. */
 export function runningExtensions({ run }: Pick<RunningView, 'run'>): readonly string[] {
   return (run.image.extensions ?? []).map((name) => name.replace(/^siderolabs\//, ''));
 }
@@ -20,7 +20,7 @@ export function drivenDevices(view: RunningView): readonly DeviceDefinition[] {
   return (view.machine.definition.devices ?? []).filter((device) => isDriven(view, device));
 }
 
-/** The modules in the config that the image has, then the drivers of the devices. */
+/** The configured modules that the image contains, plus the drivers of working devices. */
 export function loadedModules(view: RunningView): readonly string[] {
   return [...new Set([...listedModules(view), ...drivenDevices(view).map(({ driver }) => driver)])].toSorted();
 }
@@ -53,7 +53,7 @@ function listedModules(view: RunningView): readonly string[] {
   });
 }
 
-/** Kernel messages about the machine's devices at boot, in the kernel's own words (drivers/base/firmware_loader/main.c, amdgpu_ttm.c). */
+/** The kernel's boot messages about the machine's devices, with the real texts (drivers/base/firmware_loader/main.c, amdgpu_ttm.c). */
 export function deviceLog(view: RunningView): readonly string[] {
   const extensions = runningExtensions(view);
   const devices = view.machine.definition.devices ?? [];

@@ -1,6 +1,6 @@
 import type { Behaviour } from '../behaviours.ts';
 
-/** What a simulated machine does with its disks and volumes. */
+/** The simulated disk and volume behaviours, and the evidence for each. */
 export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'disks',

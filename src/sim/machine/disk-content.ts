@@ -3,9 +3,9 @@
  * `volumes.ts`, `install.ts` and `foreign-disk.ts` create the content.
  */
 
-/** Bytes throughout; disks stay far below 2^53. */
+/** Offsets and sizes are in bytes, which stay far below 2^53. */
 export interface Partition {
-  /** From 1. */
+  /** The partition number, starting at 1. */
   readonly index: number;
   /** GPT name: `EPHEMERAL`, `u-data`. */
   readonly label: string;
@@ -17,12 +17,12 @@ export interface Partition {
   readonly keys?: readonly string[];
   /** GPT type GUID. */
   readonly type: string;
-  /** Differs when a partition was dropped and made anew at the same place. */
+  /** Changes if the partition is deleted and recreated, even at the same offset. */
   readonly uuid: string;
 }
 
 export interface DiskContent {
-  /** Of the whole disk, by blkid: `gpt`, `lvm2-pv`, `bluestore`; empty for a blank disk. */
+  /** The whole disk's format according to blkid: `gpt`, `lvm2-pv`, `bluestore`. Empty for a blank disk. */
   readonly format: string;
   readonly partitions: readonly Partition[];
   /** Number of partitions in an MBR: the kernel knows them, but Talos does not and treats the disk as blank. */
@@ -45,7 +45,7 @@ export interface Range {
   readonly size: number;
 }
 
-/** Free ranges in whole mebibytes, in order of their place. */
+/** Free ranges in whole mebibytes, ordered by offset. */
 function freeRanges(diskSizeBytes: number, content: DiskContent): readonly Range[] {
   const end = alignDown(diskSizeBytes - TAIL);
   const ranges: Range[] = [];
@@ -58,12 +58,12 @@ function freeRanges(diskSizeBytes: number, content: DiskContent): readonly Range
   return ranges.filter((range) => range.size > 0);
 }
 
-/** Talos places a partition into the largest one (go-blockdevice `LargestContiguousAllocatable`). */
+/** The largest free range, where Talos puts a new partition (go-blockdevice `LargestContiguousAllocatable`). */
 export function largestFree(diskSizeBytes: number, content: DiskContent): Range | undefined {
   return freeRanges(diskSizeBytes, content).toSorted((left, right) => right.size - left.size)[0];
 }
 
-/** How far a partition could be extended in its place. */
+/** How many bytes a partition can grow in place. */
 export function freeBehind(diskSizeBytes: number, content: DiskContent, partition: Partition): number {
   const end = alignUp(partition.offset + partition.size);
   const range = freeRanges(diskSizeBytes, content).find((candidate) => candidate.offset === end);

@@ -1,4 +1,4 @@
-/** What udev and Talos report about a disk's identity. */
+/** A disk's serial number and symlinks, as udev and Talos report them. */
 import type { DiskDefinition } from '../definition.ts';
 
 /** The SCSI driver has no serial number in sysfs, and Talos asks udev's helpers for one only on some transports. */

@@ -1,6 +1,6 @@
 /**
- * Which disk an install wish means: a device name, v1alpha1's `diskSelector`, or a CEL expression, evaluated as Talos does: the first
- * disk in kernel order that matches.
+ * Resolves the install disk from a device name, v1alpha1's `diskSelector` or a CEL expression. As in Talos, the first match in kernel order
+ * wins.
  */
 import type { DiskDefinition } from '../definition.ts';
 import type { InstallWish } from './config.ts';
@@ -90,7 +90,7 @@ const UNITS: Readonly<Record<string, number>> = {
   tib: 2 ** 40,
 };
 
-/** `4GB`, `>= 1TiB`. */
+/** Matches a size condition such as `4GB` or `>= 1TiB`. */
 function matchesSize(wish: string, sizeBytes: number): boolean {
   const match = /^\s*(==|>=|<=|>|<)?\s*([\d.]+)\s*([a-zA-Z]*)\s*$/.exec(wish);
   const unit = UNITS[(match?.[3] ?? '').toLowerCase()];

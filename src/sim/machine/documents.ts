@@ -5,13 +5,13 @@ import { parseDocuments } from '../../talos/yaml/parse.ts';
 import { plainValue } from '../../talos/yaml/plain.ts';
 
 export interface ReadDocument {
-  /** Null for an empty one. */
+  /** Null for an empty document. */
   readonly value: unknown;
-  /** Where its content begins, from 1. */
+  /** The 1-based line on which the content starts. */
   readonly line: number;
 }
 
-/** Throws the error of the usual library for text that is not YAML: that library has good messages, but takes six times as long. */
+/** Uses the fast parser, and falls back to the `yaml` library on errors. That library has better messages but is six times slower. */
 export function readDocuments(text: string): readonly ReadDocument[] {
   try {
     return parseDocuments(text, NEWEST.minor).map((node) => ({ value: plainValue(node), line: node.at.line }));

@@ -1,4 +1,4 @@
-/** Cordon and drain of a node that Talos takes away, as `cordonAndDrainNode` does both. */
+/** Simulates Talos' `cordonAndDrainNode` task. */
 import { isApiUp, updateNode } from '../cluster/kubernetes.ts';
 import { patchNodeKeys } from '../cluster/node-keys.ts';
 import { nodeNameOf } from './status.ts';
@@ -7,7 +7,7 @@ import { clusterOf, machineOf, updateCluster, type Turn } from './turn.ts';
 /** Marks a cordon as Talos' own, which it removes at the next boot. */
 export const CORDONED_BY_TALOS = 'talos.dev/cordoned';
 
-/** Talos waits so long to see its cordon. */
+/** How long Talos waits for its cordon to appear. */
 const CORDON_MS = 60_000;
 
 export interface Drain {
@@ -15,7 +15,7 @@ export interface Drain {
   readonly takesMs: number;
 }
 
-/** Cordons the Node when an API server takes it. Undefined: the kubelet never joined, and there is nothing to drain. */
+/** Cordons the Node if an API server is up. Returns undefined if the kubelet never joined, so there is nothing to drain. */
 export function drainOf(turn: Turn): Drain | undefined {
   const cluster = clusterOf(turn);
   const name = nodeNameOf(turn);

@@ -18,7 +18,7 @@ export function followQuota(turn: Turn): void {
   if (etcd !== cluster.etcd) updateCluster(turn, { ...cluster, etcd });
 }
 
-/** Workloads have written to the cluster, or deleted from it: the file of every member has this size. */
+/** Sets every member's database size, as if workloads had written or deleted data. */
 export function resizeDatabase(turn: Turn, fileBytes: number, usedBytes: number): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) throw new IchorError('invalid-input', `${turn.name} belongs to no cluster`);

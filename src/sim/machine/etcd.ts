@@ -45,14 +45,14 @@ export interface BootstrapRequest {
   readonly skipsHashCheck?: boolean;
 }
 
-/** Between two health checks of the etcd service (HealthSettings). */
+/** The interval of the etcd service's health checks (HealthSettings). */
 export const HEALTH_PERIOD_MS = 20_000;
-/** Between two attempts to join (buildInitialCluster). */
+/** The interval between attempts to join (buildInitialCluster). */
 const JOIN_PERIOD_MS = 3_500;
 const PROMOTE_PERIOD_MS = 15_000;
-/** For so long the process that joined tries to become a voter (promoteMember). */
+/** How long a new member keeps trying to become a voter (promoteMember). */
 const PROMOTE_PATIENCE_MS = 10 * 60_000;
-/** internal/pkg/containers/image/image.go */
+/** The retry interval for image pulls (internal/pkg/containers/image/image.go). */
 const PULL_PERIOD_MS = 5_000;
 const PULL_PATIENCE_MS = 20 * 60_000;
 
@@ -66,7 +66,7 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
   if (!isHealthy(turn, 'cri') || run.sequence?.name === 'install')
     return refuse('FailedPrecondition', 'bootstrap is not available yet');
   if (run.etcdDirectory) return refuse('AlreadyExists', 'etcd data directory is not empty');
-  // The service is stopped first, and with it a pull that is under way: what has come so far is lost.
+  // Bootstrap first stops the service, which cancels a running pull and discards its progress.
   if (hasJob(turn, 'etcd-pull') && !hasImage(turn, etcdImageOf(turn)))
     setService(turn, 'etcd', 'Failed', `${PULL_FAILED} ${imageText(turn)}: context canceled`);
   else setService(turn, 'etcd', 'Finished', 'Service finished successfully');
@@ -98,7 +98,7 @@ export function hasImage(turn: Turn, image: string): boolean {
   return (machineOf(turn).installation ?? runOf(turn)).images.includes(image);
 }
 
-/** False when the image does not exist: it is tried again, and the service fails after 20 minutes. */
+/** Returns false if the pull fails. The pull is retried, and the service fails after 20 minutes. */
 export function isEtcdImagePulled(turn: Turn): boolean {
   const image = etcdImageOf(turn);
   const why = pullProblem(image, machineOf(turn).missingImages, runOf(turn).config?.facts.documents ?? []);
@@ -116,7 +116,7 @@ export function isEtcdImagePulled(turn: Turn): boolean {
   return false;
 }
 
-/** The process of a bootstrap: creates its directory, then answers, then is healthy. */
+/** Starts etcd for a bootstrap. It creates its data directory, then answers, then becomes healthy. */
 function launch(turn: Turn): void {
   const why = restore(turn);
   if (why !== undefined) {
@@ -128,14 +128,14 @@ function launch(turn: Turn): void {
   startJob(turn, 'etcd-start', turn.latencies.etcdStart);
 }
 
-/** Takes the stored database over, and deletes the upload. Why it cannot, in Talos' words. */
+/** Restores the uploaded database and deletes the upload. Returns Talos' error text on failure. */
 function restore(turn: Turn): string | undefined {
   const { recoversEtcd, recovery, ...rest } = runOf(turn);
   if (recoversEtcd === undefined) return undefined;
   if (recovery === undefined) return 'error verifying snapshot: stat /var/lib/etcd.snapshot: no such file or directory';
   if (recovery.kind === 'broken') return `error verifying snapshot: ${recovery.why}`;
   if (recovery.checksum !== 'right' && !recoversEtcd.skipsHashCheck) {
-    // The database is copied into the data directory before its checksum is looked at, and stays there.
+    // The database is copied into the data directory before its checksum is verified, and stays there.
     updateRun(turn, { etcdDirectory: true });
     return `error recovering from the snapshot: ${recovery.checksum === 'none' ? 'snapshot missing hash but --skip-hash-check=false' : 'expected sha256 of the snapshot, got another'}`;
   }
@@ -143,7 +143,7 @@ function restore(turn: Turn): string | undefined {
   return undefined;
 }
 
-/** The image has arrived: wait for a bootstrap or for others, or go on where the data directory left off. */
+/** After the pull, etcd resumes from its data directory, or else waits for a bootstrap or a cluster to join. */
 export function etcdImagePulled(turn: Turn): void {
   const run = runOf(turn);
   if (run.isBootstrapping && run.etcd === 'starting') {
@@ -163,7 +163,7 @@ export function etcdDirectoryMade(turn: Turn): void {
   updateRun(turn, { etcdDirectory: true });
 }
 
-/** The process answers: as the first member, as a learner, or back as the member that it was. */
+/** Called when etcd starts answering, as the first member, a learner or a returning member. */
 export function etcdStarted(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
@@ -199,7 +199,7 @@ export function etcdStarted(turn: Turn): void {
   completeBoot(turn);
 }
 
-/** Talos does not ask whether others have an etcd: if one has, this is a second one, with its own Kubernetes. */
+/** Bootstraps etcd. Talos does not check for an existing cluster, so this may create a second one with its own Kubernetes. */
 function beginCluster(turn: Turn, around: ClusterState): void {
   const { restored } = runOf(turn);
   const member = describe(turn, false);
@@ -230,13 +230,13 @@ function beginCluster(turn: Turn, around: ClusterState): void {
   keepData(turn, before.id, member.id);
 }
 
-/** A restored Node says what it said at the time of the snapshot, until its kubelet reports or the grace period is over. */
+/** A restored Node keeps its status from the snapshot until its kubelet reports or the grace period ends. */
 function unheard(kubernetes: KubernetesCluster, now: number): KubernetesCluster {
   const nodes = Object.values(kubernetes.nodes).map((node) => ({ ...node, isKubeletUp: false, heardAt: now }));
   return { ...kubernetes, nodes: Object.fromEntries(nodes.map((node) => [node.name, node])) };
 }
 
-/** The result of a health check: it asks for a key, which needs a leader and a voter. */
+/** Runs the health check. It reads a key, which works only on a voter with a leader. */
 export function checkEtcd(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
@@ -250,11 +250,11 @@ export function checkEtcd(turn: Turn): void {
   if (message !== undefined) startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
 }
 
-/** Another member is up and ready to take this one in; else it is tried again. */
+/** Joins the cluster as a learner, and retries later if etcd refuses. */
 export function joinEtcd(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'waiting') return;
-  // The member of before goes first, by its name: after a change of the name it stays, and etcd refuses a second one at its address.
+  // Talos first removes a stale member with the same name. After a rename the old member stays, and etcd refuses a second one at its address.
   const stale = cluster.etcd.members.find(({ name }) => name === nodeNameOf(turn));
   const isStuck = stale !== undefined && whyNotRemoved(cluster.etcd, stale.id) !== undefined;
   const others = stale === undefined || isStuck ? cluster.etcd : removeMember(cluster.etcd, stale.id);
@@ -269,11 +269,11 @@ export function joinEtcd(turn: Turn): void {
   updateRun(turn, { etcd: 'starting' });
   keepData(turn, cluster.id, member.id);
   startJob(turn, 'etcd-start', 300);
-  // Only the process that joined promotes: a job ends with the run, and is not continued after a reboot.
+  // Only the process that joined requests promotion, so a reboot cancels it for good.
   startJob(turn, 'etcd-promote', Math.max(0, learnerPromotionMs(runOf(turn).version) - turn.latencies.etcdJoin));
 }
 
-/** Tried again every 15 s while etcd has no majority, for ten minutes. */
+/** Retries every 15 s, for up to ten minutes, while etcd has no quorum. */
 export function promoteLearner(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
@@ -283,14 +283,14 @@ export function promoteLearner(turn: Turn): void {
   else if (turn.now - member.since < PROMOTE_PATIENCE_MS) startJob(turn, 'etcd-promote', PROMOTE_PERIOD_MS);
 }
 
-/** Why etcd does not let this machine's member go now, in etcd's words; undefined when it may, or when there is none. */
+/** etcd's error text if it would refuse to remove this machine's member. Undefined if removal is allowed or there is no member. */
 export function whyMayNotLeave(turn: Turn): string | undefined {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   return cluster === undefined || member === undefined ? undefined : whyNotRemoved(cluster.etcd, member.id);
 }
 
-/** The member is removed, and its data with it. */
+/** Removes this machine's member and its data. */
 export function dropMember(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
@@ -317,7 +317,7 @@ export function leaveEtcdCluster(turn: Turn): void {
   refreshStatus(turn);
 }
 
-/** Ends the boot sequence once nothing that it waits for is missing. */
+/** Ends the boot sequence once all required services are up. */
 export function completeBoot(turn: Turn): void {
   const run = runOf(turn);
   if (run.stage !== 'booting' || run.sequence?.name !== 'boot' || run.kubelet !== 'healthy') return;

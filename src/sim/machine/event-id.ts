@@ -12,10 +12,10 @@ export interface EventOrigin {
 
 const COUNTER_BITS = 24n;
 const PROCESS_BITS = 40n;
-/** Twenty digits of five bits hold four more than the twelve bytes. */
+/** Twenty base-32 digits hold 100 bits, four more than an xid's twelve bytes. */
 const PADDING_BITS = 4n;
 
-/** Greater than `last`, the id of the previous event in this boot, also when the clock was set back meanwhile. */
+/** Returns an id greater than `last`, the previous event's id in this boot, even if the clock was set back. */
 export function nextEventId({ at, process }: EventOrigin, last?: string): string {
   const seconds = Math.max(Math.floor(at / 1000), last === undefined ? 0 : secondsOf(last));
   const counter = last === undefined ? 0 : counterOf(last) + 1;
@@ -23,12 +23,12 @@ export function nextEventId({ at, process }: EventOrigin, last?: string): string
   return (bits << PADDING_BITS).toString(32).padStart(20, '0');
 }
 
-/** The first 32 of 35 bits. */
+/** The timestamp is the top 32 of the first seven digits' 35 bits. */
 function secondsOf(id: string): number {
   return Math.floor(Number.parseInt(id.slice(0, 7), 32) / 8);
 }
 
-/** The last 24 before the padding. */
+/** The counter is the last 24 bits before the padding. */
 function counterOf(id: string): number {
   return (Number.parseInt(id.slice(-6), 32) >> Number(PADDING_BITS)) & 0xff_ffff;
 }

@@ -1,6 +1,6 @@
 /**
- * Services of the extensions in the image that runs, and what each still waits for (siderolabs/talos internal/app/machined/pkg/system/
- * services/extension.go; the services and files themselves: siderolabs/extensions).
+ * The extension services of the running image, and their unmet dependencies (siderolabs/talos
+ * internal/app/machined/pkg/system/services/extension.go; service definitions: siderolabs/extensions).
  */
 import { findExtension } from '../../catalog/extensions/extensions.ts';
 import { servicesOfExtension } from '../../catalog/probes/derived.ts';
@@ -11,9 +11,9 @@ import type { ConfigFacts } from './config.ts';
 import type { Run } from './state.ts';
 
 export interface ExtensionService {
-  /** With `ext-`. */
+  /** The service id, including the `ext-` prefix. */
   readonly id: string;
-  /** Empty when it can start, once containerd runs. */
+  /** Unmet dependencies other than containerd. */
   readonly missing: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export function extensionServices(
   });
 }
 
-/** Files of /dev and /sys that come with hardware or with a module that nothing else loads. */
+/** The /dev or /sys file that a service waits for because its hardware or kernel module is missing. */
 function missingFile(
   id: string,
   facts: ConfigFacts,

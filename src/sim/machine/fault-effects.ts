@@ -105,7 +105,7 @@ function installedVersion(turn: Turn): TalosVersion {
   return parseTalosVersion(machineOf(turn).installation?.current.talos ?? 'v1.12.0');
 }
 
-/** The lease of the first link that has one is another address from now on. */
+/** Changes the address of the machine's first DHCP lease. */
 function changeAddress(turn: Turn, ip: string): void {
   const { leases } = machineOf(turn);
   const index = leases.findIndex((lease) => lease.kind === 'dhcp');

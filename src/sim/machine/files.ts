@@ -10,7 +10,7 @@ import { volumeViews } from './volume-views.ts';
 import { visibleFiles } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 
-/** One question about files looks at all of them several times. */
+/** Cached, since one request reads the file list several times. */
 const known = new WeakMap<RunningView, ReadonlyMap<string, string>>();
 
 /** Contents by path; devices are files without content. */
@@ -52,7 +52,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Only its gateways. One that does not answer has no flags. */
+/** The ARP table, which lists only gateways. An unreachable gateway has no flags. */
 function neighbours({ network, machine: { surroundings } }: RunningView): string {
   const rows = network.gateways.map(({ gateway, link }) =>
     surroundings === undefined || surroundings.gateways.length === 0 || surroundings.gateways.includes(gateway)
@@ -62,7 +62,7 @@ function neighbours({ network, machine: { surroundings } }: RunningView): string
   return `IP address HW type Flags HW address Mask Device\n${rows.join('')}`;
 }
 
-/** As it is shipped, with blockfile among what is disabled (siderolabs/talos hack/cri-containerd.toml), unless the config writes it. */
+/** The file from the machine config, or else Talos' default, which disables blockfile (siderolabs/talos hack/cri-containerd.toml). */
 function containerdConfig(view: RunningView): string {
   const written = machineFile(view, '/etc/cri/containerd.toml');
   return written.at(-1) ?? 'version = 3\ndisabled_plugins = ["io.containerd.snapshotter.v1.blockfile"]\n';
@@ -85,7 +85,7 @@ function containerdParts(view: RunningView): string {
   return ['version = 3\n', ...machineFile(view, '/etc/cri/conf.d/20-customization.part'), ...own].join('\n');
 }
 
-/** Milliseconds since the epoch. All but the kubelet's certificates came with the boot. */
+/** A file's modification time in epoch milliseconds. It is the boot time, except for the kubelet's certificates. */
 export function modifiedAt(view: RunningView, path: string): number {
   return kubeletCertificates(view).find((file) => file.path === path)?.since ?? view.run.startedAt;
 }
@@ -103,7 +103,7 @@ const FOLDERS: readonly string[] = [
   '/system',
 ];
 
-/** With etcd's, which is there once the EPHEMERAL volume is mounted and etcd has started on it for the first time. */
+/** All folders. etcd's exist once EPHEMERAL is mounted and etcd has started on it. */
 export function foldersOf(view: RunningView): readonly string[] {
   const isMounted = view.run.services['cri']?.state === 'Running';
   const own = isMounted && view.run.etcdDirectory ? ['/var/lib/etcd', '/var/lib/etcd/member'] : [];
@@ -121,7 +121,7 @@ export function foldersOf(view: RunningView): readonly string[] {
 
 const KUBELET_PKI = '/var/lib/kubelet/pki';
 
-/** Named as by client-go's certificate store; the keys in them do not matter here. */
+/** The file names follow client-go's certificate store. The keys in the files do not matter here. */
 function kubeletCertificates({
   machine,
   run,
@@ -135,7 +135,7 @@ function kubeletCertificates({
   }));
 }
 
-/** The kubelet renews its client certificate. Its self-signed one is made again only when Talos restarts it. */
+/** The kubelet renews its client certificate. Its self-signed certificate is regenerated only when Talos restarts the kubelet. */
 function kubeletFiles(view: RunningView): readonly (readonly [string, string])[] {
   const signed = kubeletCertificates(view).map(
     ({ path, since }) => [path, datedCertificate(view, YEAR_MS, 0.8 * YEAR_MS, since)] as const,
@@ -151,7 +151,7 @@ function deviceFiles(view: RunningView): readonly (readonly [string, string])[] 
   const facts = view.run.config?.facts;
   const watchdog = facts?.watchdog;
   return [
-    // KVM is in the kernel; a virtual machine has it where its hypervisor nests.
+    // KVM is built into the kernel, but a VM has /dev/kvm only with nested virtualisation.
     ...(definition.manufacturer === 'QEMU' && definition.hasNestedVirtualization !== true
       ? []
       : ([['/dev/kvm', '']] as const)),

@@ -1,4 +1,4 @@
-/** The ingress firewall of a machine, as far as it decides which of its ports neighbours reach with a new TCP connection. */
+/** A machine's ingress firewall. Only new TCP connections from its neighbours are modelled. */
 import { overlaps, parseCidr, type Cidr } from '../../spec/ip.ts';
 import { listAt, textAt, type Tree } from './tree.ts';
 
@@ -34,8 +34,8 @@ function ruleOf(rule: Tree): FirewallRule {
 }
 
 /**
- * By default everything is taken, and a rule keeps all but its subnets from its ports; with `ingress: block` only what a rule names is taken
- * (network/nftables_chain_config.go).
+ * By default all traffic is accepted, and a rule restricts its ports to its subnets. With `ingress: block`, only traffic that matches a rule
+ * is accepted (network/nftables_chain_config.go).
  */
 export function takesConnections(
   firewall: FirewallWish | undefined,

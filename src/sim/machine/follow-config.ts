@@ -1,6 +1,6 @@
 /**
- * What restarts on a running machine when its config changes: the kubelet (k8s/kubelet_service.go), static pods (k8s/control_plane_static_pod.go)
- * and services of extensions (runtime/extension_service.go). Until then the old ones run on as they were.
+ * Restarts components after a config change: the kubelet (k8s/kubelet_service.go), static pods (k8s/control_plane_static_pod.go) and extension
+ * services (runtime/extension_service.go). Until its restart, each runs with its old config.
  */
 import { setApiServer } from '../cluster/kubernetes.ts';
 import { seededHex } from '../seeded.ts';
@@ -12,25 +12,25 @@ import { at, textAt } from './tree.ts';
 import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
 import type { KubernetesSecrets } from './config-secrets.ts';
 
-/** Controllers follow a config within moments, and not at once. */
+/** The delay before controllers react to a config change. */
 const FOLLOW_MS = 500;
 
-/** A service or static pod that follows the config; a service of an extension by its id. Times are those of the machine. */
+/** A service or static pod that restarts when its config changes. Extension services are keyed by id. Times use the machine's clock. */
 export interface FollowingPart {
   readonly wanted: string;
   readonly wantedAt: number;
-  /** The config that it was started with; absent until then. */
+  /** The config version that the component started with. Absent before it starts. */
   readonly started?: string;
   readonly startedAt?: number;
-  /** The first start in this boot. A kubelet gives it to each replacement of a static pod as its `startTime`. */
+  /** The first start in this boot. The kubelet keeps this as `startTime` when it replaces a static pod. */
   readonly firstStartedAt?: number;
-  /** Its config has changed since its start. Talos restarts it then, also when the change was taken back at once. */
+  /** True if the config has changed since the start. Talos then restarts the component, even if the change was reverted at once. */
   readonly isBehind?: boolean;
-  /** Of the kubelet and static pods: the image that runs. */
+  /** The running image (kubelet and static pods only). */
   readonly image?: string;
-  /** Of the API server: the secrets that it was started with. */
+  /** The secrets loaded at startup (API server only). */
   readonly secrets?: KubernetesSecrets;
-  /** Of the kubelet: how many pods it takes. */
+  /** The pod limit (kubelet only). */
   readonly maxPods?: string;
 }
 
@@ -136,7 +136,7 @@ function restartExtension(turn: Turn, id: string): void {
   noteStart(turn, id);
 }
 
-/** `reconcile` starts it again. */
+/** Stops the pod. `reconcile` starts it again. */
 function restartPod(turn: Turn, pod: string): void {
   const { staticPods, following } = runOf(turn);
   const { [pod]: _, ...others } = staticPods;
@@ -149,7 +149,7 @@ function restartPod(turn: Turn, pod: string): void {
     updateCluster(turn, { ...cluster, kubernetes: setApiServer(cluster.kubernetes, turn.name, undefined) });
 }
 
-/** Asked after everything that happens, and a config is read once. */
+/** Cached per config, since the versions are needed after every state change. */
 const known = new WeakMap<ConfigFacts, Readonly<Record<string, string>>>();
 
 function wantedOf(facts: ConfigFacts): Readonly<Record<string, string>> {

@@ -1,6 +1,6 @@
 /**
- * What follows when a running machine gets another address or another name. The kubelet starts anew (`--node-ip`, `--hostname-override`), static pods
- * do for each name that is new in their certificates, and etcd tells the others its new peer address, but keeps its name until it starts again.
+ * The effects of changing a running machine's address or hostname. The kubelet restarts (`--node-ip`, `--hostname-override`), and static pods
+ * restart for each new name in their certificates. etcd announces its new peer address, but keeps its name until it restarts.
  */
 import { isServed, memberOf, updateMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
@@ -12,11 +12,11 @@ import { at, textsAt } from './tree.ts';
 import { clusterOf, machineOf, runOf, updateCluster, type Turn } from './turn.ts';
 import type { MachineView } from './view.ts';
 
-/** Parts that `follow-config.ts` restarts when what is wanted of them is another one. */
+/** Pseudo-components whose changes make `follow-config.ts` trigger restarts. */
 export const NODE_IP = 'node-ip';
 export const CERTIFICATE_NAMES = 'certificate-names';
 
-/** `before`: what the certificates were to be good for until now. They never lose a name while the machine runs. */
+/** `before` lists the certificate names so far. Names are never removed while the machine runs. */
 export function wantedOfPlace(turn: Turn, before: string | undefined): Readonly<Record<string, string>> {
   const { hostname } = networkOf(machineOf(turn), runOf(turn).config?.facts.network, turn.world.seed);
   const own = ownAddresses(turn);
@@ -29,8 +29,8 @@ export function wantedOfPlace(turn: Turn, before: string | undefined): Readonly<
 }
 
 /**
- * Those that Talos takes for the machine's own, the lowest first (NodeAddressController). It leaves out its own VIP, and
- * the address that kube-vip shares only where the config says so.
+ * The node addresses that Talos picks, lowest first (NodeAddressController). Talos' VIP is always excluded; kube-vip's address only if the
+ * config excludes it.
  */
 export function ownAddresses(turn: Turn): readonly string[] {
   const facts = runOf(turn).config?.facts;
@@ -65,12 +65,12 @@ function nodeSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined): reado
   ]);
 }
 
-/** Whether the config names this very address as one that is never the node's own. */
+/** Whether the config explicitly excludes this address from the node IPs. */
 export function isLeftOut(facts: Pick<ConfigFacts, 'documents'>, ip: string): boolean {
   return nodeSubnetsOf(facts).some((subnet) => subnet.replace(/\/(?:32|128)$/, '') === `!${ip}`);
 }
 
-/** etcd/advertised_peer.go: as soon as etcd is healthy, by a change of its own entry, which needs the majority. */
+/** Updates the member's peer URL once etcd is healthy, which requires quorum (etcd/advertised_peer.go). */
 export function followPeerAddress(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
@@ -82,7 +82,7 @@ export function followPeerAddress(turn: Turn): void {
   updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { peerUrl: url }) });
 }
 
-/** Undefined where none of its addresses is in the subnets that it may advertise: then all stays as it was (etcd/spec.go). */
+/** Undefined if no address is in the advertised subnets, in which case Talos keeps the old URL (etcd/spec.go). */
 export function peerUrlOf(turn: Turn): string | undefined {
   const ip = advertisedIp(turn);
   return ip === undefined ? undefined : `https://${ip.includes(':') ? `[${ip}]` : ip}:2380`;
@@ -106,14 +106,14 @@ function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: s
   ]);
 }
 
-/** Where an etcd that starts now listens for its peers, until it starts again; empty: everywhere (v1alpha1_etcdconfig.go, `ListenSubnets`). */
+/** The subnets on which etcd listens for peers, fixed when it starts. Empty means all (v1alpha1_etcdconfig.go, `ListenSubnets`). */
 export function listenSubnetsOf(turn: Turn): readonly string[] {
   const facts = runOf(turn).config?.facts;
   const own = etcdSubnetsOf(facts, 'listenSubnets');
   return own.length > 0 ? own : etcdSubnetsOf(facts, 'advertisedSubnets');
 }
 
-/** A member that does not listen at its peer URL works only for as long as the connections of before stay open. */
+/** A member that does not listen at its peer URL works only while its existing connections stay open. */
 export function listensAtPeerUrl({ run, member }: MachineView): boolean {
   const subnets = run?.etcdListensOn ?? [];
   if (member === undefined || subnets.length === 0) return true;

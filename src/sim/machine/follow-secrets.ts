@@ -1,4 +1,4 @@
-/** Who trusts whom: a worker and trustd, the members of etcd, a kubelet and the API servers. */
+/** Certificate trust between workers and trustd, among etcd members, and between kubelets and API servers. */
 import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { updateNode } from '../cluster/kubernetes.ts';
 import { isBootstrapToken } from '../cluster/secret-objects.ts';
@@ -7,7 +7,7 @@ import type { Run } from './state.ts';
 import { nodeNameOf } from './status.ts';
 import { clusterOf, runOf, updateCluster, updateRun, type Turn } from './turn.ts';
 
-/** The CA of the certificate that apid shows, and the CAs whose clients it takes. A worker has both from trustd (secrets/api.go). */
+/** The issuer of apid's certificate, and the client CAs that apid accepts. A worker gets both from trustd (secrets/api.go). */
 export function apiTrustOf({ config, apiCertificate }: Run): {
   readonly issuer: string | undefined;
   readonly clientCas: readonly string[];
@@ -30,7 +30,10 @@ function planesAround(turn: Turn, { clusterKey }: ConfigFacts): readonly Run[] {
   );
 }
 
-/** Whether the worker has a certificate for its present settings. trustd knows one token, and the worker must trust its CA. */
+/**
+ * Requests a certificate for the worker if needed, and returns whether it has a current one. The token must match trustd's, and the worker
+ * must trust trustd's CA.
+ */
 export function askTrustd(turn: Turn): boolean {
   const { config, apiCertificate, apiGeneration } = runOf(turn);
   if (config === undefined) return false;
@@ -50,7 +53,7 @@ export function askTrustd(turn: Turn): boolean {
   return false;
 }
 
-/** Asked after everything that happens. */
+/** Cached, since the value is needed after every state change. */
 const requests = new WeakMap<ConfigFacts, string>();
 
 function askedBy(facts: ConfigFacts): string {
@@ -68,8 +71,8 @@ export function followSecrets(turn: Turn): void {
 }
 
 /**
- * etcd keeps the CA of its start, while Talos rewrites the certificates at once (etcd/pki.go). So a member counts only while its config has
- * that CA, and while most of the running members have it too.
+ * etcd keeps the CA that it started with, but Talos rewrites the certificates at once (etcd/pki.go). So a member works only while its config
+ * and most running members have that same CA.
  */
 function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
@@ -92,7 +95,7 @@ function followKubeletCa(turn: Turn, facts: ConfigFacts): void {
   const trusted = servers.filter(({ ca }) => ca !== undefined && acceptedCas.includes(ca.crt));
   if (servers.length === 0 || acceptedCas.length === 0) return;
   const hasCertificate = typeof kubeletCa === 'string' && acceptedCas.includes(kubeletCa);
-  // The simulator does not keep the certificate over a boot: the first one is always granted.
+  // The simulator does not persist the certificate across boots, so the first request of a boot always succeeds.
   const mayJoin = kubeletCa === undefined || isBootstrapToken(cluster, bootstrapToken);
   const issued = hasCertificate ? kubeletCa : mayJoin ? trusted[0]?.ca?.crt : undefined;
   const now = trusted.some((server) => issued !== undefined && server.acceptedCas.includes(issued))

@@ -4,7 +4,7 @@ import { seededUuid, type Seed } from '../seeded.ts';
 import { EFI_SYSTEM, LINUX_FILESYSTEM, MIB, type DiskContent, type Partition } from './disk-content.ts';
 import { systemLayout } from './system-layout.ts';
 
-/** blkid in Talos knows the names of LVM, BlueStore, ZFS and ext4; NTFS it does not know, so Windows shows by its partition types only. */
+/** Talos' blkid recognises LVM, BlueStore, ZFS and ext4 but not NTFS, so Windows shows only through its partition types. */
 export function foreignContent(disk: DiskDefinition, holding: DiskHolding, seed: Seed): DiskContent {
   switch (holding.kind) {
     case 'lvm':

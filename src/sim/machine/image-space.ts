@@ -1,22 +1,22 @@
 /**
- * How full images make EPHEMERAL, and what the kubelet makes of that (kubernetes/kubernetes pkg/kubelet/images/image_gc_manager.go, eviction/):
- * it looks every ten seconds whether less than 15 % are free, and only every five minutes whether images pass their own threshold. Where that is
- * not below the other line, as by default, DiskPressure is always first.
+ * Image usage of EPHEMERAL, and the kubelet's reaction (kubernetes/kubernetes pkg/kubelet/images/image_gc_manager.go, eviction/). The kubelet
+ * checks for less than 15 % free every ten seconds, but collects images only every five minutes. So DiskPressure comes first unless the
+ * collection threshold is set below its default.
  */
 import { at, numberAt, type Tree } from './tree.ts';
 import type { Machine } from './state.ts';
 import { findPartition } from './volumes.ts';
 
-/** The images that a fault puts there. */
+/** The images that a fault adds to EPHEMERAL. */
 export interface ImageLoad {
-  /** Of images that no container uses. */
+  /** The total size of images that no container uses. */
   readonly unusedBytes: number;
-  /** There twice until it is unpacked. */
+  /** An image being pulled. It takes twice its size until it is unpacked. */
   readonly pulling: { readonly image: string; readonly sizeBytes: number } | undefined;
   readonly since: number;
 }
 
-/** Space that a node uses there by itself: its own images, logs, etcd. Assumed. */
+/** The assumed base usage of EPHEMERAL: system images, logs and etcd. */
 const OWN_BYTES = 2 * 2 ** 30;
 const EVICTION_PERCENT = 85;
 
@@ -37,7 +37,7 @@ export function imageSpace(machine: Machine): ImageSpace {
   return { sizeBytes, usedBytes, isUnderPressure: usedBytes > (sizeBytes * EVICTION_PERCENT) / 100 };
 }
 
-/** Per cent of the file system. */
+/** The image garbage collection thresholds, in per cent of the file system. */
 function imageThresholds(documents: readonly Tree[]): { readonly high: number; readonly low: number } {
   const configs = documents.map((document) =>
     at(document, 'kind') === 'KubeletConfig'

@@ -1,7 +1,7 @@
 /** A config on the kernel command line, `talos.config.early` or `talos.config.inline`: base64 over Zstandard (RFC 8878), in one piece or several. */
 import * as zlib from 'node:zlib';
 
-/** Undefined when no argument has the key. Throws when they hold no such config. */
+/** Returns undefined if no argument has the key. Throws if the value cannot be decoded. */
 export function inlineConfigOf(commandLine: readonly string[], key: string): string | undefined {
   const pieces = commandLine.flatMap((argument) =>
     argument.startsWith(`${key}=`) ? [argument.slice(key.length + 1)] : [],
@@ -10,7 +10,7 @@ export function inlineConfigOf(commandLine: readonly string[], key: string): str
 }
 
 const MAGIC = 0xfd2fb528;
-/** Bytes of the fields whose sizes the frame's descriptor gives as two bits (§3.1.1.1). */
+/** Field sizes in bytes, indexed by the two-bit flags in the frame descriptor (§3.1.1.1). */
 const DICTIONARY_BYTES = [0, 1, 2, 4];
 const SIZE_BYTES = [0, 2, 4, 8];
 
@@ -38,5 +38,5 @@ function decompress(frame: Buffer): Buffer {
   const known: object = zlib;
   if ('zstdDecompressSync' in known && typeof known.zstdDecompressSync === 'function')
     return Buffer.from(known.zstdDecompressSync(frame));
-  throw new Error('this version of Node cannot read what Zstandard has made smaller (22.15 can)');
+  throw new Error('this version of Node cannot decompress Zstandard (22.15 or later is needed)');
 }
