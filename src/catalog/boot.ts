@@ -1,18 +1,15 @@
-/**
- * From which media a machine boots the first time and afterwards: the boot order that the firmware needs, and the effect of each medium on
- * an installed machine.
- */
+/** Boot media for the first and later boots: the firmware boot order they need, and their effect on an installed machine. */
 
 export type BootMedium = 'disk' | 'usb' | 'pxe' | 'http' | 'iso' | 'redfish';
 
 export interface BootPolicy {
   readonly primary?: BootMedium;
   readonly backup?: BootMedium;
-  /** It boots from the network at every start, also once Talos is installed. */
+  /** The machine always boots from the network, even after Talos is installed. */
   readonly persistent?: true;
-  /** Where this machine's kernel, initramfs and scripts are served: `http://10.0.4.2:8080`. */
+  /** URL of the server for the machine's kernel, initramfs and scripts: `http://10.0.4.2:8080`. */
   readonly server?: string;
-  /** The content of stick and ISO, when they stay unchanged while `talos` and extensions move on. */
+  /** Pins the content of the USB stick and ISO, so that changes to `talos` or extensions do not affect them. */
   readonly media?: { readonly talos?: string; readonly schematic?: string };
 }
 
@@ -32,7 +29,7 @@ const MEDIUM_NAMES: Readonly<Record<BootMedium, string>> = {
   redfish: 'virtual media of the BMC (Redfish)',
 };
 
-/** As the firmware's menu calls them. */
+/** The names that firmware boot menus use. */
 const FIRMWARE_NAMES: Readonly<Record<BootMedium, string>> = {
   disk: 'disk',
   usb: 'USB',
@@ -52,7 +49,7 @@ export function firmwareOrder(policy: BootPolicy): readonly string[] {
   return [...new Set(policy.persistent === true ? media : ['disk', ...media])];
 }
 
-/** Kernel arguments of the schematic without which an ISO would stop an installed machine. */
+/** True if the schematic removes the kernel argument with which an ISO halts an installed machine. */
 export function isHaltRemoved(kernelArgs: readonly string[]): boolean {
   return kernelArgs.some((argument) => argument === `-${HALT_ARGUMENT}` || argument === `-${HALT_ARGUMENT}=1`);
 }
@@ -64,7 +61,7 @@ export interface BootFacts {
   readonly kernelArgs: readonly string[];
 }
 
-/** For a person in front of the firmware's menu, a line each. Empty when the spec says nothing of booting. */
+/** Instructions for setting up the firmware, one per line. Empty if the spec has no boot settings. */
 export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly string[] {
   const media = mediaOf(policy);
   if (media.length === 0) return [];
@@ -117,7 +114,7 @@ function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly 
   const what =
     policy.persistent === true
       ? 'once Talos is installed, `ichor serve netboot` gives it the version that its disk has'
-      : 'before the disk it would run what the server has, not what is installed';
+      : 'if the network is before the disk in the boot order, the machine runs the served image instead of the installed one';
   return [
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,
     ...(secureboot
@@ -128,7 +125,7 @@ function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly 
   ];
 }
 
-/** The image that boots and the installed image are different ones. */
+/** Advice for pinned boot media, whose image differs from the installed one. */
 function recoveryAdvice({ media }: BootPolicy, { talos }: BootFacts): readonly string[] {
   if (media === undefined) return [];
   const version = media.talos ?? talos;

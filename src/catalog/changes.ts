@@ -1,20 +1,20 @@
 /**
- * What changes with a release of Talos, its extensions and its etcd for a node that goes there: what breaks, and what has to be done before. From
- * their release notes and sources up to the first beta of 1.15, and from reports about later releases. Each note names what a node must have
- * for it to matter. Settings that cannot work at all are errors of `check` instead.
+ * Upgrade notes for Talos, its extensions and etcd: what breaks, and what to do first. Taken from their release notes and sources up to the
+ * first beta of 1.15, and from reports about later releases. Each note has a condition that selects the affected nodes. Settings that cannot
+ * work at all are errors of `check` instead.
  */
 import { compareVersions, isAtLeastMinor } from './version.ts';
 
 export interface UpgradeNote {
-  /** The minor or the release that it comes with. */
+  /** The minor or release that introduces the change. */
   readonly version: string;
   readonly severity: 'warning' | 'notice';
   readonly text: string;
-  /** Before the upgrade, where something is to be done. */
+  /** An action to take before the upgrade. */
   readonly before?: string;
 }
 
-/** What a node's role, config or cluster may have. */
+/** A trait of a node's role, config or cluster that makes a note apply. */
 export type Subject =
   | 'etcd-of-talos'
   | 'etcd-from-mirror'
@@ -51,7 +51,7 @@ export interface UpgradingNode {
 
 interface Change extends UpgradeNote {
   readonly about: (node: UpgradingNode) => boolean;
-  /** Default: the way enters `version`. */
+  /** Selects the affected upgrades. Default: those that cross into `version`. */
   readonly on?: (from: string, to: string) => boolean;
 }
 
@@ -121,7 +121,7 @@ const CHANGES: readonly Change[] = [
     about: has('encrypted-raw-volumes'),
     severity: 'warning',
     text: 'an encrypted raw volume is opened as /dev/mapper/luks2-r-NAME',
-    before: 'Change what names its device.',
+    before: 'Update all references to the device path.',
   },
   {
     version: '1.12',
@@ -168,7 +168,7 @@ const CHANGES: readonly Change[] = [
     about: has('nameservers-of-one-family'),
     severity: 'warning',
     text: 'the name servers of the config replace all others, also those of the other address family',
-    before: 'Name those of both families, if the node needs them.',
+    before: 'List both IPv4 and IPv6 name servers if the node needs both.',
   },
   {
     version: '1.13',
@@ -212,7 +212,7 @@ const CHANGES: readonly Change[] = [
     about: has('etcd-metrics-on-client-port'),
     severity: 'notice',
     text: "etcd's /metrics and /health move from port 2379 to 2383",
-    before: 'Change what scrapes them.',
+    before: 'Update the scrape targets.',
   },
   {
     version: '1.14',
@@ -255,7 +255,7 @@ const CHANGES: readonly Change[] = [
     about: has('stock-installer'),
     severity: 'warning',
     text: 'the installer at ghcr.io is not published any more',
-    before: 'Leave `image.installer` out: Ichor then takes that of the Image Factory.',
+    before: 'Leave `image.installer` out: Ichor then uses the installer from the Image Factory.',
   },
   {
     version: '1.14',
@@ -333,7 +333,7 @@ const CHANGES: readonly Change[] = [
   },
 ];
 
-/** Oldest first; nothing where the version stays. */
+/** Returns the notes oldest first, or none if the version does not change. */
 export function upgradeNotes(from: string, to: string, node: UpgradingNode): readonly UpgradeNote[] {
   if (compareVersions(from, to) === 0) return [];
   return CHANGES.filter(

@@ -1,6 +1,6 @@
 /** What Talos demands of a machine for a `nodeID` key (`internal/pkg/encryption/keys/nodeid.go`). */
 
-/** No character may make up more than half of it. Boards that were never given a UUID fail so. */
+/** No character may make up more than half of the UUID. Boards that were never given a UUID fail this test. */
 export function isUuidFitForKey(uuid: string): boolean {
   const characters = uuid.toLowerCase().split('');
   return (

@@ -41,7 +41,7 @@ export const EPHEMERAL_MIN_BYTES = 2n * GIB;
 export const INSTALL_DISK_MIN_BYTES = 6n * GIB;
 /** The minimum of the documentation. */
 export const INSTALL_DISK_DOCUMENTED_BYTES = 10n * GIB;
-/** A user volume without minSize; below the second number XFS is made with an option that is not supported. */
+/** The minimum size of a user volume without minSize. Below XFS_MIN_BYTES, XFS is created with an unsupported option. */
 export const VOLUME_DEFAULT_MIN_BYTES = 100n * MIB;
 export const XFS_MIN_BYTES = 300n * MIB;
 
@@ -49,5 +49,5 @@ export const XFS_MIN_BYTES = 300n * MIB;
 export const GPT_HEAD_BYTES = MIB;
 export const GPT_TAIL_BYTES = MIB;
 
-/** Memory that Talos' preflight check asks for, less the 150 MiB that it forgives. */
+/** The memory that Talos' preflight check requires, minus its tolerance of 150 MiB. */
 export const MEMORY_MIN_BYTES = { controlplane: 1698n * MIB, worker: 874n * MIB } as const;

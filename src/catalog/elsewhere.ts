@@ -22,9 +22,9 @@ const SHELL: Elsewhere = {
   source: ARCHITECTURE,
 };
 
-/** The usual advice is true of the metal image, not of the nocloud one. */
+/** The common claim that Talos ignores cloud-init holds for the metal image, but not for nocloud. */
 const CLOUD_INIT: Elsewhere = {
-  text: 'Talos is no cloud-init system. Which image decides whether it looks at such a drive at all: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
+  text: 'Talos is no cloud-init system. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
   source: NOCLOUD,
 };
 
@@ -38,7 +38,7 @@ const QEMU_ARGUMENTS: Elsewhere = {
   source: 'https://github.com/proxmox/qemu-server/blob/master/src/PVE/API2/Qemu.pm',
 };
 
-/** For a key under `proxmox`. */
+/** Explains an unsupported key under `proxmox`. */
 export function explainOnProxmox(word: string): Elsewhere | undefined {
   return word === 'args' ? QEMU_ARGUMENTS : undefined;
 }
@@ -76,7 +76,7 @@ const WORDS: Readonly<Record<string, Elsewhere>> = {
   users: USERS,
 };
 
-/** Packages of distributions by the extension that has the same on Talos. */
+/** Maps distribution packages to the equivalent Talos extension. */
 const PACKAGE_EXTENSIONS: Readonly<Record<string, string>> = {
   'open-iscsi': 'iscsi-tools',
   'iscsi-initiator-utils': 'iscsi-tools',

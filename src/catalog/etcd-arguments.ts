@@ -1,6 +1,6 @@
 /**
- * Arguments with which etcd does not start: those that its version lacks or that contradict each other (etcd `server/embed/config.go`), and
- * those that Talos keeps to itself (`system/services/etcd.go`).
+ * Arguments that keep etcd from starting: unknown or conflicting flags (etcd `server/embed/config.go`), and flags that Talos reserves
+ * (`system/services/etcd.go`).
  */
 import { etcdFlags } from './etcd-flags.ts';
 import { imageVersion } from './kubernetes-upgrade.ts';
@@ -11,12 +11,12 @@ import { RELEASES, isBeyondTables } from './versions.ts';
 export interface EtcdSettings {
   /** Names, without dashes. */
   readonly args: readonly string[];
-  /** Where the config names one. */
+  /** The etcd image, if the config overrides it. */
   readonly image?: string | undefined;
 }
 
 export interface EtcdProblem {
-  /** Absent where the image is at fault. */
+  /** Absent if the problem is the image. */
   readonly argument?: string;
   /** Follows "etcd does not start with". */
   readonly text: string;
@@ -87,7 +87,7 @@ interface Reason {
 
 const GONE_IN_3_6 = /^(enable-v2|experimental-enable-v2v3|proxy(-.*)?)$/;
 const GONE_IN_3_7 = /^(discovery(-proxy)?|experimental-.*)$/;
-/** They became feature gates, or Talos sets their successor. */
+/** Flags that became feature gates, or whose replacement Talos sets itself. */
 const WITHOUT_SUCCESSOR =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval|enable-lease-checkpoint(-persist)?|stop-grpc-service-on-defrag|txn-mode-write-with-shared-buffer)$/;
 
@@ -101,7 +101,7 @@ function dropped(argument: string, etcd: string | undefined): Reason | undefined
   return successor === undefined ? { why } : { why, hint: `Write \`${successor}\`, which etcd 3.6 knows too.` };
 }
 
-/** `isListed`: the flags of this very etcd are known. A later patch release or another image may have more. */
+/** `isListed` means that the flag list is for exactly this etcd. A later patch release or another image may have more flags. */
 function unknown(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
   const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
   if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;
@@ -121,7 +121,9 @@ function unknown(argument: string, etcd: string | undefined, isListed: boolean):
 
 function contradicting(argument: string, talos: string, etcd: string | undefined): Reason | undefined {
   if (isAtLeastMinor(talos, '1.14'))
-    return argument === 'cipher-suites' ? { why: 'Talos demands TLS 1.3, for which etcd takes none' } : undefined;
+    return argument === 'cipher-suites'
+      ? { why: 'Talos demands TLS 1.3, for which etcd accepts no cipher suites' }
+      : undefined;
   return argument === 'watch-progress-notify-interval' && etcd !== undefined && isAtLeastMinor(etcd, '3.6')
     ? { why: `Talos ${minorOf(talos)} sets it under its older name, and etcd refuses both together` }
     : undefined;
@@ -129,7 +131,7 @@ function contradicting(argument: string, talos: string, etcd: string | undefined
 
 const KEPT =
   /^(name|data-dir|listen-(peer|client)-urls|(peer-)?(auto-tls|client-cert-auth|cert-file|key-file|trusted-ca-file))$/;
-/** Which tuning Talos keeps to itself changes between its releases. */
+/** The tuning flags that Talos reserves differ between releases. */
 const TUNED_UNTIL_1_13 =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval)$/;
 const TUNED_FROM_1_14 = /^(feature-gates|tls-min-version|listen-client-http-urls)$/;

@@ -32,7 +32,7 @@ export type Explanation =
     }
   | { readonly kind: 'unknown'; readonly term: string; readonly nearest: readonly string[] };
 
-/** Every meaning of the word, several when it is an extension and a hardware name alike; one `unknown` when it has none. */
+/** Returns every meaning of the term (it can name both an extension and hardware), or a single `unknown`. */
 export function explain(term: string, talos: string): readonly Explanation[] {
   const found: Explanation[] = [];
   const hardware = findHardware(term);

@@ -1,4 +1,4 @@
-/** A remark of the catalogue on what was asked for. Same shape as the spec's findings, plus where the fact comes from. */
+/** A finding from a catalogue check. It has the shape of a spec finding, plus a source. */
 import type { RuleId } from '../reference/rules/rules.ts';
 
 export interface CatalogFinding {

@@ -30,14 +30,14 @@ const OWNERS: readonly { readonly prefix: string; readonly extension: string }[]
   { prefix: 'nvidia/', extension: 'nvidia-open-gpu-kernel-modules-production' },
 ];
 
-/** Both forms in which the kernel says it (drivers/base/firmware_loader), and bnx2's own. */
+/** The kernel's two message formats (drivers/base/firmware_loader), and that of the bnx2 driver. */
 const MESSAGES = [
   /(?:^|\] |: )(?<device>[\w-]+ [\w:.-]+): Direct firmware load for (?<file>\S+) failed with error/,
   /(?:^|\] |: )(?<device>[\w-]+ [\w:.-]+): firmware: failed to load (?<file>\S+)/,
   /(?:^|\] |: )(?<device>bnx2x?)\S*: Can't load firmware file "(?<file>[^"]+)"/,
 ] as const;
 
-/** Looks through the kernel log; each file once. */
+/** Scans the kernel log and reports each missing file once. */
 export function findMissingFirmware(kernelLog: Iterable<string>): readonly MissingFirmware[] {
   const found = new Map<string, MissingFirmware>();
   for (const line of kernelLog) {

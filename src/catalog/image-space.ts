@@ -4,12 +4,12 @@
  */
 import { GIB } from './disks.ts';
 
-/** In per cent of the file system. With less than 15 % free (`imagefs.available`) the node has DiskPressure; looked at every ten seconds. */
+/** Per cent of the file system. With less than 15 % free (`imagefs.available`) the node has DiskPressure. The kubelet checks every ten seconds. */
 export const EVICTION_LINE_PERCENT = 85n;
 
 /**
- * By default the kubelet clears unused images at that very line, and looks only every five minutes: DiskPressure is always first. These let it
- * clear them well before.
+ * By default, image GC starts at the eviction threshold and runs only every five minutes, so DiskPressure comes first. These settings start it
+ * well before.
  */
 export const EARLY_IMAGE_CLEARING = { imageGCHighThresholdPercent: 70, imageGCLowThresholdPercent: 55 } as const;
 
@@ -17,9 +17,9 @@ export const EARLY_IMAGE_CLEARING = { imageGCHighThresholdPercent: 70, imageGCLo
 const NODE_OWN_BYTES = 2n * GIB;
 
 export interface ImageRoom {
-  /** Used bytes from which on the kubelet evicts. */
+  /** The disk usage at which the kubelet starts evicting. */
   readonly evictionBytes: bigint;
-  /** An image lies there twice while it is pulled: packed, and unpacked beside it. */
+  /** A pull needs room for two copies of the image: compressed and unpacked. */
   readonly largestImageBytes: bigint;
 }
 

@@ -1,7 +1,6 @@
 /**
- * The kubelet's own configuration. Talos reads `extraConfig` strictly into the structure that it was built with (`prepareExtraConfig` of
- * its `KubeletSpecController`): with a key that is not there, or a value of another type, there is no kubelet at all. The keys depend on
- * the minor of Talos, not on the version of Kubernetes.
+ * Validates the kubelet's `extraConfig`. Talos decodes it strictly (`prepareExtraConfig` in `KubeletSpecController`), so an unknown key or a
+ * wrong type keeps the kubelet from starting. The valid keys depend on the Talos minor, not on the Kubernetes version.
  */
 import { isRecord } from '../base/record.ts';
 import { nearest } from './nearest.ts';
@@ -63,12 +62,12 @@ const KEYS: readonly (readonly [Type, string])[] = [
   ],
 ];
 
-/** For these only the name is checked. */
+/** Keys with structured values. Only their names are checked. */
 const WITH_PARTS = `
   authentication authorization crashLoopBackOff logging memorySwap registerWithTaints reservedMemory shutdownGracePeriodByPodPriority
   staticPodURLHeader tlsCurvePreferences tracing userNamespaces`;
 
-/** The minor of Talos that added them; all others were there in 1.11. */
+/** The Talos minor that added each key. All other keys exist in 1.11. */
 const SINCE: Readonly<Record<string, string>> = {
   tlsCurvePreferences: '1.13',
   memoryReservationPolicy: '1.13',
@@ -80,7 +79,7 @@ const TYPES = new Map<string, Type | undefined>([
   ...wordsOf(WITH_PARTS).map((key) => [key, undefined] as const),
 ]);
 
-/** Why Talos starts no kubelet with it; undefined when no problem is known. */
+/** Explains why this key or value keeps the kubelet from starting. Undefined if no problem is known. */
 export function kubeletConfigProblem(key: string, value: unknown, talos: string): string | undefined {
   const since = SINCE[key];
   if (since !== undefined && !isAtLeastMinor(talos, since)) return `Talos knows it from ${since} on`;
@@ -93,7 +92,7 @@ export function kubeletConfigProblem(key: string, value: unknown, talos: string)
   // An empty value is the kubelet's own default.
   return type === undefined || value === null || isOf(type, value)
     ? undefined
-    : `it is ${type}, and this is ${described(value)}`;
+    : `the value must be ${type}, but is ${described(value)}`;
 }
 
 function isOf(type: Type, value: unknown): boolean {

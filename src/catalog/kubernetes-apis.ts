@@ -7,9 +7,9 @@ import { isAtLeastMinor } from './version.ts';
 export interface RemovedResource {
   readonly apiVersion: string;
   readonly plural: string;
-  /** The first that does not serve it. */
+  /** The first minor that no longer serves the resource. */
   readonly minor: string;
-  /** The version in which the objects stay. Absent where they cannot be read any more. */
+  /** The API version that still serves the objects. Absent if they become unreadable. */
   readonly successor?: string;
 }
 
@@ -62,7 +62,10 @@ export function runtimeConfigVersions(value: string): readonly string[] {
   return value.split(',').flatMap((entry) => /^\s*([^/=]+\/[^/=\s]+)/.exec(entry)?.[1] ?? []);
 }
 
-/** The minor from which on the API server does not start when `--runtime-config` names this version; undefined while it may. */
+/**
+ * The minor that removed this API version, or undefined if `kubernetes` still has it. A removed version in `--runtime-config` keeps the API
+ * server from starting.
+ */
 export function apiRemovedIn(apiVersion: string, kubernetes: string): string | undefined {
   const minor = REMOVED_VERSIONS.get(apiVersion);
   return minor !== undefined && isAtLeastMinor(kubernetes, minor) ? minor : undefined;

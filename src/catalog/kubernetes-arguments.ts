@@ -1,6 +1,6 @@
 /**
- * Arguments and feature gates with which a part of Kubernetes ends at once: those that Talos keeps to itself (its merge policies in
- * `control_plane_static_pod.go` and `kubelet_spec.go`), and those that a release of Kubernetes took away (its CHANGELOG files).
+ * Arguments and feature gates that keep a Kubernetes component from starting: reserved by Talos (the merge policies in
+ * `control_plane_static_pod.go` and `kubelet_spec.go`), or removed from Kubernetes (its CHANGELOG files).
  */
 import { ARGUMENTS_READ_AT, KNOWN_ARGUMENTS } from './kubernetes-known-arguments.ts';
 import { nearest, oneSlipAway } from './nearest.ts';
@@ -47,7 +47,7 @@ const KEPT_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>> = 
   scheduler: ['kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig', 'config'],
 };
 
-/** By the minor that no longer knows them. */
+/** Keyed by the Kubernetes minor that removed the arguments. */
 const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<string, readonly string[]>>>> = {
   kubelet: {
     '1.31': ['keep-terminated-pod-volumes', 'iptables-masquerade-bit', 'iptables-drop-bit'],
@@ -87,8 +87,8 @@ const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<st
 };
 
 /**
- * Those that the minor before has and this one has not, by Kubernetes' own `versioned_feature_list.yaml` (until 1.31 `pkg/features/kube_features.go`).
- * The list of Talos' upgrade checks has only some of them.
+ * Feature gates removed in each minor, from Kubernetes' `versioned_feature_list.yaml` (until 1.31 `pkg/features/kube_features.go`). Talos'
+ * upgrade checks list only some of them.
  */
 const REMOVED_GATES: Readonly<Record<string, string>> = {
   '1.30':
@@ -111,9 +111,9 @@ const REMOVED_GATES: Readonly<Record<string, string>> = {
 
 export interface ArgumentProblem {
   readonly why: string;
-  /** A Kubernetes that is newer than what was read here may know the argument. */
+  /** False if Kubernetes is newer than the catalogue and may have added the argument. */
   readonly isCertain: boolean;
-  /** An earlier Kubernetes knew it. */
+  /** An earlier Kubernetes version accepted the argument. */
   readonly isRemoval?: true;
 }
 
@@ -147,7 +147,7 @@ function unknownArgument(
   return { why: `it has no such argument${close === undefined ? '' : `; it has \`${close}\``}`, isCertain: isRead };
 }
 
-/** The minor from which on setting the gate ends every component; undefined while it may be set. */
+/** The Kubernetes minor that removed this feature gate, or undefined if `kubernetes` still has it. */
 export function gateRemovedIn(gate: string, kubernetes: string): string | undefined {
   return Object.entries(REMOVED_GATES).find(
     ([minor, names]) => names.split(' ').includes(gate) && isAtLeastMinor(kubernetes, minor),

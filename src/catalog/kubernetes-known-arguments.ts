@@ -1,10 +1,7 @@
-/**
- * Arguments that the parts of Kubernetes take: all that the programs of 1.29 to 1.34 list with `--help`, and two that they take without
- * listing them.
- */
+/** The arguments that Kubernetes components accept: everything in the `--help` of 1.29 to 1.34, plus two hidden ones. */
 import type { KubernetesComponent } from './kubernetes-arguments.ts';
 
-/** The newest release that was read. A later one may take more. */
+/** The newest release covered. Later releases may accept more arguments. */
 export const ARGUMENTS_READ_AT = '1.34';
 
 export const KNOWN_ARGUMENTS: Readonly<Record<KubernetesComponent, ReadonlySet<string>>> = {

@@ -1,4 +1,7 @@
-/** How a Kubernetes version is reached, and what its minor no longer has. From siderolabs/go-kubernetes `kubernetes/upgrade/checks.go` and Kubernetes' CHANGELOG files. */
+/**
+ * Kubernetes upgrade paths, and the settings that each minor removes. From siderolabs/go-kubernetes `kubernetes/upgrade/checks.go` and
+ * Kubernetes' CHANGELOG files.
+ */
 import { apiRemovedIn } from './kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kubernetes-arguments.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
@@ -7,7 +10,10 @@ import { RELEASES } from './versions.ts';
 /** Kubernetes runs with kubelets that are up to three minors older (version skew policy). */
 export const KUBELET_SKEW = 3;
 
-/** The next version on the way: API servers skip no minor, and go back by patches only. Undefined when there is no way, or nothing to do. */
+/**
+ * The next version on the upgrade path. API servers cannot skip a minor, and can downgrade only within one. Undefined if there is no path or
+ * nothing to do.
+ */
 export function nextKubernetes(from: string, to: string): string | undefined {
   const [start, end] = [parseVersion(from), parseVersion(to)];
   const distance = end.minor - start.minor;
@@ -20,13 +26,13 @@ function newestPatch(minor: string): string {
   return known === undefined ? `v${minor}.0` : tagOf(known.kubernetesDefault);
 }
 
-/** `v1.36.3` of `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`; undefined where its tag is no version. */
+/** Extracts `v1.36.3` from `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`. Undefined if the tag is not a version. */
 export function imageVersion(image: string): string | undefined {
   const tag = /:([^/:@]+)(?:@.*)?$/.exec(image)?.[1]?.replace(/-(fat|slim)$/, '');
   return tag === undefined || tryParseVersion(tag) === undefined ? undefined : tagOf(tag);
 }
 
-/** The same image in another version. A digest would hold the old one. */
+/** Retags an image with another version. Drops the digest, which would pin the old version. */
 export function imageAt(image: string, version: string): string {
   const suffix = /-(fat|slim)(?:@.*)?$/.exec(image)?.[1];
   return `${image.replace(/@.*$/, '').replace(/:[^/:]+$/, '')}:${version}${suffix === undefined ? '' : `-${suffix}`}`;
@@ -39,7 +45,7 @@ export interface ComponentFlags {
   readonly flags: readonly string[];
   readonly gates: readonly string[];
   readonly admissionPlugins: readonly string[];
-  /** Those that `--runtime-config` names. */
+  /** The API versions listed in `--runtime-config`. */
   readonly apiVersions?: readonly string[];
 }
 
@@ -58,7 +64,7 @@ export function removedFrom(
   ];
 }
 
-/** Talos' own arguments are not for this check: its next config has those that it needs. */
+/** Ignores arguments that Talos reserves, because Talos updates those itself. */
 function isGone(component: KubernetesComponent, name: string, to: string): boolean {
   return argumentProblem(component, name, to)?.isRemoval === true;
 }

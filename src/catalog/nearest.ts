@@ -26,10 +26,7 @@ export function nearestSeveral(word: string, candidates: Iterable<string>, limit
     .map(({ candidate }) => candidate);
 }
 
-/**
- * The candidate that is one typing mistake away. For kinds of words of which most are not known here, so that mere similarity proves
- * nothing.
- */
+/** Finds a candidate exactly one typo away. Use it when the candidate list is incomplete, so that mere similarity proves nothing. */
 export function oneSlipAway(word: string, candidates: Iterable<string>): string | undefined {
   return word.length < 5 ? undefined : [...candidates].find((candidate) => editDistance(word, candidate) === 1);
 }

@@ -21,7 +21,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'Machine and boot server are in different networks or VLANs, without a DHCP relay between them',
-        cure: 'Put both into one network, or add a relay that passes questions on to the boot server as well.',
+        cure: 'Put both into one network, or add a relay that forwards DHCP requests to the boot server as well.',
       },
       {
         why: 'A firewall on the boot server, or a container without the host’s network, keeps broadcasts away',
@@ -68,7 +68,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['Start PXE over IPv4', 'PXE-E16'],
     causes: [
       {
-        why: 'Old firmware forgets the second answer, or its maker has changed how it chooses',
+        why: 'Old or vendor-modified firmware ignores the second DHCP offer',
         cure: 'Update the firmware. Else let the router name server and file (`ichor export netboot` writes its settings), use HTTP boot, or a stick.',
       },
       { why: 'The answer comes after the firmware has decided', cure: 'Look for a relay or a slow link between them.' },
@@ -126,7 +126,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['iPXE initialising devices'],
     causes: [
       {
-        why: 'The DHCP server gives iPXE the file of the firmware again, and that wins over the boot server’s script',
+        why: 'The DHCP server offers the iPXE boot file to iPXE itself, which overrides the boot server’s script',
         cure: 'Take the filename out of the router, or name the script for clients with the user class iPXE. `ichor serve netboot` overrides the router where it hears the machine or is its next-server.',
       },
     ],
@@ -247,7 +247,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       { why: 'A stick or an ISO is before the disk', cure: 'Take it out, or put the disk first.' },
       {
-        why: 'A disk holds an older installation that is to go',
+        why: 'A disk holds an older installation that should be replaced',
         cure: 'Type `reinstall NAME` into the terminal of `ichor serve netboot`, or wipe the disk.',
       },
     ],
@@ -298,7 +298,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: '`ichor add` lists it, and writes it into the file.',
       },
       {
-        why: 'The boot server takes the node for installed, and its disk was wiped or replaced',
+        why: 'The boot server considers the node installed, but its disk was wiped or replaced',
         cure: 'Type `boot NAME` into the terminal of `ichor serve netboot`.',
       },
     ],
@@ -324,7 +324,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
 ];
 
-/** By its id, or by words from a machine's screen. */
+/** Finds symptoms by id, or by text from a machine's screen. */
 export function findNetbootSymptoms(words: string): readonly NetbootSymptom[] {
   const wanted = words.toLowerCase();
   const byId = NETBOOT_SYMPTOMS.filter(({ id }) => id.toLowerCase() === wanted);

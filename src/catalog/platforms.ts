@@ -1,6 +1,5 @@
-/** Platforms of Talos: what `talos.platform` and the images of the factory may be for. */
+/** The Talos platforms: valid values for `talos.platform` and for factory images. */
 
-/** Those that are virtual machines. */
 export const VM_PLATFORMS: readonly string[] = [
   'nocloud',
   'openstack',
@@ -22,12 +21,15 @@ export const VM_PLATFORMS: readonly string[] = [
 
 export const PLATFORMS: readonly string[] = ['metal', ...VM_PLATFORMS, 'vmware', 'equinixMetal', 'container'];
 
-/** Their images start the kernel with `net.ifnames=0`: links are eth0, eth1, … (`KernelArgs` of each of Talos' platforms). */
+/** True if the platform's image boots with `net.ifnames=0`, so links are eth0, eth1, … (see `KernelArgs` of each Talos platform). */
 export function hasPlainLinkNames(platform: string): boolean {
   return platform === 'vmware' || VM_PLATFORMS.includes(platform);
 }
 
-/** As with `talosctl cluster create`: it has no hardware and no installer, and only its runtime can restart, stop or wipe it. */
+/**
+ * True for a container node, as from `talosctl cluster create`. It has no hardware or installer, and only the container runtime can restart,
+ * stop or wipe it.
+ */
 export function isContainer({ platform }: { readonly platform: string }): boolean {
   return platform === 'container';
 }

@@ -1,7 +1,7 @@
-/** Where a bucket is: `s3://BUCKET/PREFIX`, as AWS' own tools write it, and the store that has it. */
+/** Parses `s3://BUCKET/PREFIX` addresses, as AWS' tools write them, and resolves the store's endpoint and region. */
 import { IchorError } from '../base/errors.ts';
 
-/** Undefined for any other text. The prefix has no slashes at its ends, and may be empty. */
+/** Returns undefined if the text is not an S3 address. The prefix has no leading or trailing slashes, and may be empty. */
 export function parseS3Address(text: string): { readonly bucket: string; readonly prefix: string } | undefined {
   const [, bucket, prefix = ''] = /^s3:\/\/([^/\s]+)(?:\/+(.*?)\/*)?$/.exec(text) ?? [];
   return bucket === undefined ? undefined : { bucket, prefix };

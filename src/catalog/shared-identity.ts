@@ -1,9 +1,6 @@
-/**
- * Values in the place of an identity that many machines have: what firmware contains where nobody filled it in, and hardware addresses of
- * parts that are plugged from one machine into another. They tell no machine from the next.
- */
+/** Values that cannot identify a machine: placeholders left in firmware, and MAC addresses of adapters that move between machines. */
 
-/** As in the SMBIOS tables of boards by AMI, Phoenix and Insyde; compared without case, spaces and full stops. */
+/** Placeholders from the SMBIOS tables of AMI, Phoenix and Insyde boards. Case, spaces and full stops are ignored. */
 const SERIALS: ReadonlySet<string> = new Set(
   [
     'Default string',
@@ -36,7 +33,7 @@ const SERIALS: ReadonlySet<string> = new Set(
   ].map(plain),
 );
 
-/** Without hyphens. The first is AMI's, as SMBIOS has it and with the byte order of its first groups turned; systemd refuses it too. */
+/** Placeholder UUIDs, without hyphens. The first two are AMI's default in both byte orders, which systemd also rejects. */
 const UUIDS: ReadonlySet<string> = new Set([
   '03000200040005000006000700080009',
   '00020003000400050006000700080009',
@@ -74,7 +71,7 @@ const MACS: ReadonlySet<string> = new Set([
   '88:88:88:88:87:88',
 ]);
 
-/** Why a serial number tells nothing; undefined when it may be a machine's own. */
+/** Explains why a serial number cannot identify a machine. Undefined if it may be unique. */
 export function whySerialIsShared(serial: string): string | undefined {
   const text = plain(serial);
   if (text === '') return 'it is empty';

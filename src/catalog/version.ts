@@ -53,13 +53,13 @@ export function isAtLeastMinor(version: string, minor: string): boolean {
   return actual.major > wanted.major || (actual.major === wanted.major && actual.minor >= wanted.minor);
 }
 
-/** `1.13` of `v1.13.9`. */
+/** Returns `1.13` for `v1.13.9`. */
 export function minorOf(version: string): string {
   const { major, minor } = parseVersion(version);
   return `${major}.${minor}`;
 }
 
-/** With `v`, as Talos' tags are. */
+/** Adds the `v` prefix of Talos' tags. */
 export function tagOf(version: string): string {
   return version.startsWith('v') ? version : `v${version}`;
 }

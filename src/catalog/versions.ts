@@ -1,6 +1,6 @@
 /**
- * What goes with which Talos version: the Kubernetes range, the way of an upgrade, and versions that are known to hurt.
- * Read from Talos' `pkg/machinery/compatibility`, its constants and release notes, and from operators' reports.
+ * Talos version compatibility: supported Kubernetes versions, upgrade paths, and known bad releases. From Talos'
+ * `pkg/machinery/compatibility`, its constants and release notes, and operators' reports.
  */
 import { IchorError } from '../base/errors.ts';
 import { byRule } from '../reference/rules/rules.ts';
@@ -51,7 +51,7 @@ export function futurePatchOf(talos: string): string {
   return `v${minorOf(talos)}.9999`;
 }
 
-/** The releases of the earlier minors in whose form a node of this version may still have its config, newest first. */
+/** One release per earlier minor, newest first. A node of this version may still use their config format. */
 export function earlierReleases(talos: string): readonly string[] {
   return WITH_TABLES.slice(0, WITH_TABLES.indexOf(tablesOf(talos)))
     .map(({ patch }) => tagOf(patch))
@@ -70,7 +70,7 @@ export interface KubernetesRange {
   readonly newest: string;
   /** The default of `talosctl gen config` of that minor; absent when Talos is newer than the catalogue. */
   readonly default?: string;
-  /** False: computed from the rhythm of earlier minors, because the catalogue does not know this Talos. */
+  /** False if the range is extrapolated from earlier minors, because the catalogue lacks this Talos version. */
   readonly isKnown: boolean;
 }
 
@@ -96,7 +96,7 @@ export function runsKubernetes(talos: string, kubernetes: string): boolean {
   return compareVersions(minor, oldest) >= 0 && compareVersions(minor, newest) <= 0;
 }
 
-/** Whether that Talos runs that Kubernetes; findings say why not. Outside what the catalogue knows it is a warning. */
+/** Reports a Kubernetes version that this Talos does not support. For a Talos newer than the catalogue, this is only a warning. */
 export function lintKubernetes(talos: string, kubernetes: string): readonly CatalogFinding[] {
   if (runsKubernetes(talos, kubernetes)) return [];
   const range = kubernetesRange(talos);
@@ -164,7 +164,7 @@ export function hasSeriousDefect(talos: string): boolean {
   return stallsWithIsolation(talos) || versionAdvice(talos).some(({ severity }) => severity === 'error');
 }
 
-/** Advice before a node enters this version. `error` means: do not enter it. */
+/** Findings about installing or upgrading to this version. An `error` means that it must not be used. */
 export function versionAdvice(
   talos: string,
   uses: (setting: RegExp) => boolean = () => true,

@@ -64,7 +64,7 @@ function profileFindings(
   return findings;
 }
 
-/** Where a part comes from, as written in the spec. */
+/** Names the spec entry that adds this profile, such as `hardware amd-gpu`. */
 export function originOf({ group, name }: HardwareProfile): string {
   return `${group === 'feature' ? 'feature' : 'hardware'} ${name}`;
 }
@@ -72,11 +72,14 @@ export function originOf({ group, name }: HardwareProfile): string {
 export interface CollectedExtensions {
   readonly names: readonly string[];
   readonly parts: readonly ImagePart[];
-  /** All parts that were written by hand, for the lint. */
+  /** The extensions that the user listed, for the linter. */
   readonly written: readonly string[];
 }
 
-/** A list written by hand keeps its order, on which its id depends; as soon as hardware adds to it, the set is sorted: same set, same id. */
+/**
+ * A user's list keeps its order, because the schematic id depends on it. With hardware profiles the list is sorted, so that equal sets get the
+ * same id.
+ */
 export function collectExtensions(
   { extensions = [], talos }: ImageRequest,
   profiles: readonly HardwareProfile[],
@@ -97,7 +100,7 @@ export function collectExtensions(
   return { names, parts: [...parts.values()], written: extensions };
 }
 
-/** An argument written by hand replaces one of the same key that a profile brings, and its removal takes that one away. */
+/** A user's argument replaces a profile's argument with the same key, and `-key` removes it. */
 export function collectArgs(
   { kernelArgs = [] }: ImageRequest,
   profiles: readonly HardwareProfile[],
@@ -122,7 +125,7 @@ function argumentPart({ text, because }: { readonly text: string; readonly becau
   return { kind: 'kernel-argument', text, because, purpose, ...(known === undefined ? {} : { source: known.source }) };
 }
 
-/** The board's boot files, unless the request names others. Two boards at once are no machine. */
+/** Returns the request's overlay, or else the board's. Throws if several boards are named. */
 export function collectOverlay(
   request: ImageRequest,
   profiles: readonly HardwareProfile[],

@@ -26,13 +26,13 @@ export function diffExtensions(running: readonly string[], wanted: readonly stri
   );
 }
 
-/** As the node reports it; facts that could not be read are absent. */
+/** The image as the node reports it. Unreadable facts are absent. */
 export interface RunningImage {
   readonly talos: string;
   /** The version of the extension row `schematic`; absent on an image that no factory built. */
   readonly schematic?: string;
   readonly extensions: readonly string[];
-  /** Those of the running schematic, which the row `schematic` carries as well. */
+  /** The kernel arguments of the running schematic, from the extension row `schematic`. */
   readonly kernelArgs?: readonly string[];
   /** `contentId` of the running schematic. */
   readonly contentId?: string;
@@ -50,9 +50,9 @@ export interface WantedImage {
   readonly contentId?: string;
   /** Absent where only a schematic's id is known, or for a custom installer whose extensions the spec does not name. */
   readonly extensions?: readonly string[];
-  /** As written in the schematic; absent where they are not known either. */
+  /** The schematic's kernel arguments, if known. */
   readonly kernelArgs?: readonly string[];
-  /** What the spec lists beside an image that it only names. The image may lack it, and no upgrade would bring it. */
+  /** Extensions and arguments that the spec lists next to a pinned image. If the image lacks them, no upgrade adds them. */
   readonly listed?: { readonly extensions: readonly string[]; readonly kernelArgs: readonly string[] };
   readonly installer: string;
 }
@@ -60,9 +60,9 @@ export interface WantedImage {
 export type DriftReason =
   | { readonly kind: 'version'; readonly from: string; readonly to: string }
   | { readonly kind: 'schematic'; readonly from: string; readonly to: string }
-  /** All that the node reports is as wanted, and another installer has written it. */
+  /** The node reports the wanted content, but a different installer installed it. */
   | { readonly kind: 'installer'; readonly from: string; readonly to: string }
-  /** For an image that no factory's id describes: the sets themselves are compared. */
+  /** The extension sets differ. Used for images without a schematic id. */
   | { readonly kind: 'extensions'; readonly added: readonly string[]; readonly removed: readonly string[] }
   /** The config names an installer that the node does not run: applying a config changed nothing. */
   | { readonly kind: 'config-only'; readonly configured: string };
@@ -126,8 +126,8 @@ function contentReasons(running: RunningImage, wanted: WantedImage, extensions: 
 }
 
 /**
- * The id of a schematic without what leaves the installed system the same: the order of extensions, and META, which only boot media carry.
- * Kernel arguments are left out too: they are compared by their effect.
+ * A schematic id that ignores details with no effect on the installed system: extension order, and META (boot media only). Kernel arguments
+ * are excluded too, and compared separately by their effect.
  */
 export function contentId({ overlay, customization = {} }: Schematic): string {
   const { extraKernelArgs: _arguments, meta: _meta, systemExtensions, ...rest } = customization;
@@ -138,14 +138,14 @@ export function contentId({ overlay, customization = {} }: Schematic): string {
   }).id;
 }
 
-/** Another id for the same system is no reason to reboot. */
+/** True if the images have equal content. A different id alone does not justify a reboot. */
 function hasSameContent(running: RunningImage, wanted: WantedImage): boolean {
   if (wanted.contentId === undefined || running.contentId !== wanted.contentId) return false;
   if (running.kernelArgs === undefined || wanted.kernelArgs === undefined) return false;
   const [built, started, asked] = [running.kernelArgs, running.commandLine ?? [], wanted.kernelArgs];
   return [...built, ...asked].map(settingOf).every((setting) => {
     const of = (args: readonly string[]): string => args.filter((text) => settingOf(text) === setting).join(' ');
-    // GRUB has the arguments of `machine.install.extraKernelArgs` without any schematic.
+    // With GRUB, arguments can come from `machine.install.extraKernelArgs` instead of the schematic.
     return of(asked) === (of(built) === '' ? of(started) : of(built));
   });
 }
@@ -179,7 +179,7 @@ function reasonText(reason: DriftReason): readonly string[] {
   }
 }
 
-/** The same arguments of one setting in another order. */
+/** Reports settings whose arguments were only reordered. */
 function orderText(running: readonly string[], wanted: readonly string[]): readonly string[] {
   return [...new Set(wanted.map(settingOf))].flatMap((setting) => {
     const of = (args: readonly string[]): readonly string[] => args.filter((text) => settingOf(text) === setting);

@@ -1,7 +1,4 @@
-/**
- * Asking an HTTP server for files: the fetch that is injected, redirects, and the one translator from answers and failures to
- * Ichor's errors.
- */
+/** HTTP helpers: the injected fetch, redirects, and the translation of responses and failures into Ichor's errors. */
 import { IchorError, messageOf } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 
@@ -23,7 +20,7 @@ export async function request(fetch: Fetch, url: string, init: RequestInit = {})
   throw new IchorError('failed', `${url} redirects more than ${MOST_REDIRECTS} times`);
 }
 
-/** The error for an answer that is not what was asked for; reads its text, which factories fill with the reason. */
+/** Builds the error for an unexpected response. Includes the body, where factories put the reason. */
 export async function answerError(response: Response, what: string): Promise<IchorError> {
   const text = (await response.text().catch(() => '')).trim().slice(0, 300);
   const reason = `${what}: ${response.status}${text === '' ? '' : ` ${text}`}`;
@@ -53,9 +50,9 @@ export async function answerError(response: Response, what: string): Promise<Ich
   }
 }
 
-/** Failures below HTTP: no connection, a connection that breaks, time that ran out, the user who stopped. */
+/** Builds the error for a failed or broken connection, a timeout, or an interruption. */
 export function transportError(reason: unknown, what: string, signal?: AbortSignal | null): IchorError {
-  // The person who stops gives an error of their own, which knows nothing of what is kept.
+  // Replace a generic `interrupted` error with one that says the partial download is kept.
   if (reason instanceof IchorError && reason.code !== 'interrupted') return reason;
   const cause = signal?.aborted === true ? signal.reason : reason;
   if (cause instanceof DeadlineExceeded)

@@ -1,4 +1,4 @@
-/** The request for a node's image, and the parts of the answer. */
+/** Types for a node's image request and for the components of the resulting image. */
 import type { ExtensionUse } from '../catalog/extensions/lint.ts';
 import type { MetaValue } from '../talos/meta/transport.ts';
 import type { SchematicCustomization, SchematicOverlay } from '../talos/schematic/schematic.ts';
@@ -9,19 +9,19 @@ export interface ImageRequest {
   readonly platform: string;
   readonly arch: Arch;
   readonly secureboot?: boolean;
-  /** Names of the catalogue. */
+  /** Hardware profile names from the catalogue. */
   readonly hardware?: readonly string[];
   /** With or without `siderolabs/`. */
   readonly extensions?: readonly string[];
-  /** `-key` and `-key=value` take an argument away: one of a profile, else one of the imager's. */
+  /** `-key` and `-key=value` remove a profile's argument or, failing that, one of the imager's defaults. */
   readonly kernelArgs?: readonly string[];
   readonly meta?: readonly MetaValue[];
   readonly overlay?: SchematicOverlay;
   readonly bootloader?: SchematicCustomization['bootloader'];
   readonly embeddedMachineConfiguration?: string;
-  /** The id of a schematic that exists already: everything above that would go into one is then not used. */
+  /** The id of an existing schematic. It overrides all schematic settings above. */
   readonly schematic?: string;
-  /** An own installer image instead of the factory's. */
+  /** A custom installer image to use instead of the factory's. */
   readonly installer?: string;
   readonly factory?: string;
   readonly pxeFactory?: string;

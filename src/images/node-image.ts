@@ -1,4 +1,4 @@
-/** The image of a node of the cluster file: what its hardware, its features and the person's own words come to. */
+/** Derives a node's image from its hardware, features and `image` settings. */
 import { comparedVersion } from '../catalog/builds.ts';
 import { planImage, type ImagePlan } from './plan-image.ts';
 import { contentId, type WantedImage } from './drift.ts';
@@ -24,13 +24,13 @@ export function unpinnedImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   return planWith(request, added);
 }
 
-/** The image that a machine first starts from: its own, with its META values. Only ISO, UKI and disk image differ from `imageOf`. */
+/** The node's image plus its META values, for the first boot. Only ISO, UKI and disk image differ from `imageOf`. */
 export function firstBootImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   const added = addedParts(cluster, node);
   return planWith({ ...imageRequest(cluster, node, added), ...(node.meta && { meta: node.meta }) }, added);
 }
 
-/** The image that a file of the node comes from. A kernel is shared: Ichor passes META on its command line. */
+/** Picks the image for a boot asset. Nodes share a kernel, because Ichor passes META on its command line. */
 export function imageOfAsset(cluster: Cluster, node: NodeSpec, asset: string): ImagePlan {
   if (asset === 'iso') return mediaImageOf(cluster, node);
   return ['uki', 'diskImage', 'qcow2', 'pxe'].includes(asset)
@@ -38,7 +38,7 @@ export function imageOfAsset(cluster: Cluster, node: NodeSpec, asset: string): I
     : imageOf(cluster, node);
 }
 
-/** The image on a stick or ISO of the node: its own image, unless `boot.media` keeps it at another one. */
+/** The image for the node's USB stick or ISO: the first-boot image, unless `boot.media` pins another. */
 export function mediaImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   const { media } = node.boot;
   if (media === undefined) return firstBootImageOf(cluster, node);
@@ -85,7 +85,7 @@ function imageRequest(cluster: Cluster, node: NodeSpec, added: FeatureImageParts
   };
 }
 
-/** An installer that a patch sets is the installer; all other images of the node are then those of its schematic. */
+/** An installer set by a patch takes precedence, and the node's other assets then use its schematic. */
 function pinnedImage(node: NodeSpec): Partial<Pick<ImageRequest, 'installer' | 'schematic' | 'secureboot'>> {
   const installer = patchedInstaller(node, createPatchReader());
   if (installer === undefined) return {};
@@ -94,7 +94,7 @@ function pinnedImage(node: NodeSpec): Partial<Pick<ImageRequest, 'installer' | '
   return { installer, schematic: parsed.schematicId, secureboot: parsed.secureboot };
 }
 
-/** The parts that the node's features ask for; an argument that the person has written wins. */
+/** The image settings from the node's features. The user's kernel arguments override theirs. */
 function addedParts(cluster: Cluster, node: NodeSpec): FeatureImageParts {
   const added = featureImage(cluster, node);
   const own = new Set(node.image.kernelArgs.map(argumentKey));
@@ -161,7 +161,7 @@ function contentOf(
   }
 }
 
-/** A list that only the person wrote keeps its order, on which the schematic's id depends; with features the set decides. */
+/** The user's list keeps its order, because the schematic id depends on it. If features add to the list, it is sorted. */
 function withFeatures(written: readonly string[], added: readonly string[]): readonly string[] {
   if (added.length === 0) return written;
   const own = new Set(written.map(shortName));
@@ -170,7 +170,7 @@ function withFeatures(written: readonly string[], added: readonly string[]): rea
   );
 }
 
-/** Undefined names would skip the rule; patches are judged by `check`, so that only what features bring counts here. */
+/** The ExtensionServiceConfig names from features and patches. Always a list, because undefined would skip the lint rule. */
 function serviceConfigs(cluster: Cluster, node: NodeSpec): readonly string[] {
   const patched = node.patches.flatMap(({ text }) =>
     text.includes('ExtensionServiceConfig')

@@ -1,4 +1,4 @@
-/** What a node needs from its Image Factory. */
+/** The images that a node needs from its Image Factory. */
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import type { ImageWish } from './factory/provide-images.ts';
 import { factoryOf, imageOf, mediaImageOf } from './node-image.ts';

@@ -1,4 +1,4 @@
-/** An installer or a schematic id that the file names is taken as it is: what the file lists beside it does not get into it. */
+/** Reports image settings that have no effect because the cluster file pins an installer or schematic id. */
 import type { Finding } from '../spec/finding.ts';
 import { findingAt } from '../spec/lint/rule.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
@@ -8,7 +8,7 @@ import { VANILLA_SCHEMATIC_ID } from '../talos/schematic/schematic.ts';
 import { unpinnedImageOf } from './node-image.ts';
 import { parseInstallerImage } from './urls.ts';
 
-/** Each place of the file once, for the first node that has it. */
+/** Reports each location in the file once, for the first affected node. */
 export function pinnedImageFindings(cluster: Cluster): readonly Finding[] {
   const read = createPatchReader();
   const found = cluster.nodes.flatMap((node) => {
@@ -21,7 +21,7 @@ export function pinnedImageFindings(cluster: Cluster): readonly Finding[] {
 }
 
 interface Pin {
-  /** As a message names it. */
+  /** The pin's name in messages. */
   readonly what: string;
   /** Absent for an installer that no factory has built. */
   readonly id?: string;
@@ -62,7 +62,7 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     return [at('warning', 'overlay', message, `Take ${what} out: Ichor then builds the image with the overlay.`)];
   }
   const isWritten = {
-    // Beside an installer of one's own they say what it holds, and are compared with what the node runs.
+    // With a custom installer, the extension list describes its content and is compared with the running node.
     extensions: id !== undefined && image.extensions.length > 0,
     kernelArgs: image.kernelArgs.length > 0,
     overlay: image.overlay !== undefined,

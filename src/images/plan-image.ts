@@ -1,6 +1,6 @@
 /**
- * From the hardware, extensions and arguments that a person names to the schematic of a node's image, its id and its addresses, with the
- * reason of every part. Pure: the id is computed, no factory is asked.
+ * Turns hardware, extensions and arguments into a schematic, its id and its URLs, with the reason for each component. Pure: the id is computed
+ * without a factory.
  */
 import { qualifiedName } from '../catalog/extensions/extension.ts';
 import { findExtension } from '../catalog/extensions/extensions.ts';
@@ -41,7 +41,7 @@ export interface ImagePlan {
   readonly extensions: readonly string[];
   /** As written in the schematic. */
   readonly kernelArgs: readonly string[];
-  /** For the machine config. */
+  /** Kernel modules for the machine config. */
   readonly modules: readonly KernelModule[];
   readonly sysctls: Readonly<Record<string, string>>;
   /** Things to check after boot. */

@@ -3,7 +3,7 @@ import { parseInstallerImage } from './urls.ts';
 
 export type InstallerVerdict = 'same' | 'differs' | 'unknown';
 
-/** For a node that runs the wanted version, and the wanted schematic or extensions as far as it reports them. */
+/** Assumes that the node already reports the wanted version and schematic or extensions. */
 export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
   if (![installed, wanted].some(isCustomInstaller)) return 'same';
   const [one, other] = [partsOf(installed), partsOf(wanted)];
@@ -16,7 +16,7 @@ export function compareInstallers(installed: string, wanted: string): InstallerV
   return other.digest === undefined ? 'same' : 'unknown';
 }
 
-/** Whether neither a schematic nor a release says what is in it. */
+/** True if the installer is neither a factory image nor a stock release, so its content is unknown. */
 export function isCustomInstaller(reference: string): boolean {
   return parseInstallerImage(reference).kind === 'custom';
 }

@@ -19,7 +19,7 @@ export interface ImageTarget {
   readonly secureboot: boolean;
   /** `https://factory.example:8080`; the public factory when absent. */
   readonly factory?: string | undefined;
-  /** Where PXE scripts are served, when not by the factory itself. */
+  /** The URL for PXE scripts, if it differs from the factory's. */
   readonly pxeFactory?: string | undefined;
   /** Registry host to pull installers from instead of the factory: a mirror. */
   readonly registry?: string | undefined;
@@ -33,7 +33,7 @@ export interface ImageUrls {
   readonly pxe: string;
   readonly kernel: string;
   readonly initramfs: string;
-  /** The kernel command line as text, to be completed by own arguments. */
+  /** The kernel command line as text. Callers append their own arguments. */
   readonly cmdline: string;
   readonly uki: string;
   readonly diskImage: string;
@@ -128,10 +128,10 @@ function checked(address: string): string {
       hint: `The public one is ${PUBLIC_FACTORY}.`,
     });
   }
-  // It would be in the name of the installer in every machine config, and in messages. Neither is it asked for by this address.
+  // Credentials would leak into messages and into the installer name in every machine config. Requests would not use them anyway.
   if (url.username !== '' || url.password !== '')
     throw new IchorError('invalid-input', `the address of the Image Factory at ${url.host} has a login in it`, {
-      hint: 'Leave it out: a factory is asked without one.',
+      hint: 'Remove the login: Ichor does not authenticate to a factory.',
     });
   return address.replace(/\/+$/, '');
 }

@@ -1,7 +1,4 @@
-/**
- * What all calls of a session share: deadlines by the clock, the `node` metadata, translation of failures, the heartbeat beside
- * followed streams, and the decision whether a connection is dead.
- */
+/** Runs the calls of a session: deadlines, `node` metadata, error translation, heartbeats for followed streams, and dead connection detection. */
 import { createClient, type Client } from '@connectrpc/connect';
 import type {
   DescMessage,
@@ -22,7 +19,7 @@ export interface CallerOptions {
   readonly channel: NodeChannel;
   /** For messages: `cp-1 (10.0.4.101:50000)`. */
   readonly node: string;
-  /** Address for the `node` metadata when the dialled node is another one. */
+  /** The target address for the `node` metadata, if calls are proxied through another node. */
   readonly routeTo?: string;
 }
 
@@ -55,7 +52,7 @@ interface OpenStream {
   readonly end: () => void;
 }
 
-/** A fixed reason: without one every end of a stream would create an exception, with its stack. */
+/** A constant abort reason. Without one, every abort would allocate an exception with a stack trace. */
 const ENDED = 'the stream was left';
 
 export class Caller {
@@ -74,7 +71,10 @@ export class Caller {
     return createClient(service, this.#options.channel.transport);
   }
 
-  /** A short stream as a list. Most calls of a look at a node are such, and a generated client adds four async generators to each. */
+  /**
+   * Collects a short stream into a list. Bypasses the generated client, which would add four async generators to most calls of a node
+   * observation.
+   */
   async list<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     input: MessageInitShape<I>,
@@ -164,13 +164,13 @@ export class Caller {
     if (this.#closed)
       return new TalosApiError('cancelled', `${node}: ${call} was stopped: the session was closed`, { cause: reason });
     const error = talosErrorFrom(reason, signal === undefined ? { node, call } : { node, call, signal });
-    // A peer that died without a word leaves a connection that swallows every later call; but Etcd calls hang on healthy nodes, and
-    // dropping would end the streams beside them. So ask, and only drop what does not answer.
-    if (isTalosError(error, 'deadline', 'unreachable') && this.#options.channel.isOpen()) this.#suspect();
+    // A silently dead peer leaves a connection on which every call hangs. But etcd calls also hang on healthy nodes, and dropping the
+    // connection would end other streams. So probe before dropping.
+    if (isTalosError(error, 'deadline', 'unreachable') && this.#options.channel.isOpen()) this.#startProbe();
     return error;
   }
 
-  /** Waits while it is unknown whether the connection is alive: at most as long as a probe, which no call's deadline counts. */
+  /** Waits for a running liveness probe. The wait does not count towards the call's deadline. */
   async #ready({ call, options }: Pick<UnaryCall<unknown>, 'call' | 'options'>): Promise<void> {
     const probe = this.#probe;
     if (probe === undefined) return;
@@ -182,7 +182,7 @@ export class Caller {
     }
   }
 
-  #suspect(): void {
+  #startProbe(): void {
     this.#probe ??= this.#isAlive(DEADLINES_MS.probe)
       .then((alive) => {
         if (!alive && !this.#closed) this.#options.channel.drop();
@@ -192,7 +192,10 @@ export class Caller {
       });
   }
 
-  /** Any answer is a sign of life, a refusal too: Version is not served in maintenance on ≤1.12. Never an HTTP/2 ping: nodes count them. */
+  /**
+   * Any reply counts, even an error: Talos ≤1.12 does not serve Version in maintenance mode. HTTP/2 pings are avoided because nodes limit
+   * them.
+   */
   async #isAlive(timeoutMs: number): Promise<boolean> {
     const deadline = withDeadline(this.#options.clock, timeoutMs);
     try {

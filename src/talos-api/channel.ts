@@ -8,11 +8,11 @@ export type NodeMode = 'maintenance' | 'secure';
 
 export interface NodeChannel {
   readonly transport: Transport;
-  /** Undefined until the first connection where either was allowed. */
+  /** In `either` mode, undefined until the first connection. */
   mode(): NodeMode | undefined;
   /** Base64 of SHA-256 of the public key that the peer showed on the last connection. */
   peerFingerprint(): string | undefined;
-  /** Whether a connection is open or being made: only then can it be dead without a sign. */
+  /** True if a connection is open or opening. Only such a connection can die unnoticed. */
   isOpen(): boolean;
   /** Drops the current connection; open calls on it fail, the next call dials again. */
   drop(): void;

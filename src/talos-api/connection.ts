@@ -23,7 +23,7 @@ export interface PeerCheck {
   /** Address or name that the certificate is checked against. */
   readonly host: string;
   readonly port: number;
-  /** For messages. */
+  /** The node's name in messages. */
   readonly node: string;
   readonly identity: ConnectionIdentity;
 }
@@ -31,7 +31,7 @@ export interface PeerCheck {
 export interface ConnectionIdentity {
   /** The expected mode; `either` until the first answer. */
   readonly mode: NodeMode | 'either';
-  /** The trusted authorities and our own certificate; made when it is first needed. */
+  /** Lazily creates the TLS context with the trusted CAs and the client certificate. */
   readonly context: () => SecureContext;
   /** A pinned key. In maintenance no certificate can be verified, but this key can. */
   readonly fingerprint?: string;
@@ -50,13 +50,13 @@ export class NodeConnection {
   readonly #peer: PeerCheck;
   readonly #dialer: Dialer;
   #session: Promise<ClientHttp2Session> | undefined;
-  /** The current one, and those that the node is draining (GOAWAY), each with its HTTP/2 session once there is one. */
+  /** The current socket and any draining ones (GOAWAY), each with its HTTP/2 session once established. */
   readonly #sockets = new Map<TLSSocket, ClientHttp2Session | undefined>();
   /** Computed when it is first needed: for a hundred nodes it takes a tenth of a second. */
   #fingerprint: (() => string) | undefined;
   #mode: NodeMode | undefined;
   #closed = false;
-  /** Ends the attempt to get a connection by way of a proxy. */
+  /** Aborts a connection attempt through a proxy. */
   #routing: AbortController | undefined;
 
   constructor(peer: PeerCheck, dialer: Dialer) {
@@ -93,7 +93,7 @@ export class NodeConnection {
     this.#routing?.abort();
     this.#session = undefined;
     const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was given up`);
-    // A session owns its socket: Node does not allow to end the socket alone, and native code may still write to it.
+    // Destroy the session if there is one. Node forbids destroying only its socket, which native code may still write to.
     for (const [socket, session] of this.#sockets) (session ?? socket).destroy(reason);
   }
 
@@ -176,9 +176,9 @@ function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly s
   const socket = connectTls({
     ...place,
     secureContext: identity.context(),
-    // The result is read below, where a refusal can be distinguished from other errors; nothing is sent before it.
+    // `verified` checks the certificate before anything is sent, and can tell a rejection from other errors.
     rejectUnauthorized: false,
-    // The identity of the spec, not of the socket that is dialled.
+    // Verify the host from the spec, which may differ from the dialled address.
     ...(isIP(host) === 0 ? { servername: host } : {}),
     checkServerIdentity: (_dialled, certificate) => checkServerIdentity(host, certificate),
     // Not required by a configured node, but by the maintenance server of ≤1.12.
@@ -195,7 +195,7 @@ function whereToDial({ host, port, node }: PeerCheck, dialer: Dialer): SocketAdd
   } catch (cause) {
     throw new TalosApiError(
       'unreachable',
-      `${node}: where to dial ${socketKey(host, port)} is not known: ${messageOf(cause)}`,
+      `${node}: cannot find the socket for ${socketKey(host, port)}: ${messageOf(cause)}`,
       { cause },
     );
   }
@@ -241,7 +241,7 @@ async function verified(
 
 interface Expected {
   readonly peer: PeerCheck;
-  /** Undefined: either. */
+  /** Undefined accepts either mode. */
   readonly mode: NodeMode | undefined;
 }
 
@@ -262,7 +262,7 @@ function checkIdentity({ socket, peer, mode, fingerprint, subject }: Met): NodeM
     );
   }
   if (socket.authorized) return 'secure';
-  // Node sets a code here, unlike the type declarations; its text where it has none.
+  // Despite its type, this is an error code, or the message if there is no code.
   const code = String(socket.authorizationError);
   if (isMaintenance) {
     throw new TalosApiError('in-maintenance', `${node} is in maintenance mode: it has no config of this cluster`);

@@ -3,7 +3,7 @@
  */
 export const DEADLINES_MS = {
   read: 10_000,
-  /** Etcd calls hang before etcd was bootstrapped: short, so that silence is soon known for what it is. */
+  /** Short, because etcd calls hang until etcd is bootstrapped. */
   etcd: 5_000,
   change: 30_000,
   /** Validation, and on ≤1.13 the check of what would need a reboot. */
@@ -15,15 +15,15 @@ export const DEADLINES_MS = {
   /** Rewrites the whole database. */
   etcdDefragment: 120_000,
   etcdRecover: 600_000,
-  /** A pull may be silent until the image is there, for which Talos gives itself 20 minutes. So may the legacy upgrade. */
+  /** A pull or legacy upgrade may be silent for up to 20 minutes, which is Talos' own pull timeout. */
   image: 1_230_000,
   /** The longest silence in a stream that ends by itself. */
   silence: 30_000,
   /** The longest silence of an installer. */
   installerSilence: 600_000,
-  /** Followed streams may be silent for hours: beside them a call proves that the node still answers. */
+  /** Followed streams may be silent for hours, so a periodic call checks that the node is alive. */
   heartbeatEvery: 10_000,
   heartbeat: 5_000,
-  /** After a call went unanswered: is the connection dead, or only that call? */
+  /** The liveness probe after an unanswered call. */
   probe: 3_000,
 } as const satisfies Record<string, number>;

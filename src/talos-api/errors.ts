@@ -1,6 +1,6 @@
 /**
- * Every way in which a call to a node's Talos API fails, as one closed set of codes, and the one translator that makes them. What
- * came over the wire is quoted only as far as it cannot hold a secret (a refused apply quotes the config).
+ * The error codes of Talos API calls, and the translation of failures into them. Server messages are redacted, because a rejected apply quotes
+ * the config.
  */
 import { Code, ConnectError } from '@connectrpc/connect';
 import { IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
@@ -30,10 +30,10 @@ export const TALOS_ERROR_CODES = {
     ichor: 'permission-denied',
     hint: "The client certificate is not of this cluster's Talos CA, or allows more than client authentication. Make a new talosconfig from the secrets bundle.",
   },
-  /** The node's in our eyes, or ours in the node's: one that was made a moment ago is outside of its time only where clocks are apart. */
+  /** Either side's certificate is outside its validity period. For a fresh certificate, this means clock skew. */
   'certificate-expired': {
     ichor: 'failed',
-    hint: "Compare this computer's clock with the node's: without a time server that it reaches it goes by its firmware's. The certificate of a talosconfig also runs out by itself; make a new one from the secrets bundle.",
+    hint: "Compare this computer's clock with the node's: a node that reaches no time server uses its hardware clock. The certificate of a talosconfig also expires; make a new one from the secrets bundle.",
   },
   'wrong-ca': {
     ichor: 'identity-mismatch',
@@ -51,11 +51,11 @@ export const TALOS_ERROR_CODES = {
     ichor: 'permission-denied',
     hint: 'The call needs a role that these credentials do not carry (os:admin for changes).',
   },
-  'not-available-yet': { ichor: 'failed', hint: 'The node is not that far yet; it can be asked again.' },
+  'not-available-yet': { ichor: 'failed', hint: 'The node is not ready for this call yet. Try again.' },
   'in-progress': { ichor: 'failed', hint: 'Another change is running on the node; wait for it.' },
-  'already-exists': { ichor: 'failed', hint: 'It was done before.' },
-  'invalid-argument': { ichor: 'failed', hint: 'The node refuses what it was given.' },
-  'not-found': { ichor: 'not-found', hint: 'The node does not have it.' },
+  'already-exists': { ichor: 'failed', hint: 'The node has already done this.' },
+  'invalid-argument': { ichor: 'failed', hint: 'The node rejected the request as invalid.' },
+  'not-found': { ichor: 'not-found', hint: 'The requested item does not exist on the node.' },
   unimplemented: {
     ichor: 'unsupported',
     hint: 'This Talos version, role or state of the node does not know this call.',
@@ -94,7 +94,7 @@ export class StatusError extends Error {
   }
 }
 
-/** Whether it is a failed Talos call with one of these codes. */
+/** True if `reason` is a Talos API error with one of these codes. */
 export function isTalosError(reason: unknown, ...codes: readonly TalosErrorCode[]): reason is TalosApiError {
   return reason instanceof TalosApiError && (codes.length === 0 || codes.includes(reason.talosCode));
 }
@@ -104,11 +104,11 @@ export interface CallContext {
   readonly node: string;
   /** `ApplyConfiguration` */
   readonly call: string;
-  /** The signal the call ran under: tells the caller's stop and our deadline from a broken connection. */
+  /** The call's signal. It distinguishes cancellation and timeouts from a broken connection. */
   readonly signal?: AbortSignal;
 }
 
-/** The one translator of this edge. */
+/** Translates any failure of a call into a TalosApiError. */
 export function talosErrorFrom(reason: unknown, context: CallContext): TalosApiError {
   if (reason instanceof TalosApiError) return reason;
   const { code, why } = classify(reason, context.signal);
@@ -139,12 +139,12 @@ function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
   return { code: 'failed', why: quotable(messageOf(reason)) };
 }
 
-/** OpenSSL's and Node's codes, each with the event that made it when tried against a Go TLS server (test/contract/talos-api.ts). */
+/** OpenSSL and Node error codes, with the causes observed against a Go TLS server (test/contract/talos-api.ts). */
 const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   // Nothing listens: machine booting, apid between maintenance and mTLS.
   ECONNREFUSED: 'unreachable',
   EHOSTUNREACH: 'unreachable',
-  // macOS says this of a neighbour that is off, and of its own interface.
+  // macOS reports these if a LAN host is off or the local interface is down.
   EHOSTDOWN: 'unreachable',
   ENETDOWN: 'unreachable',
   EADDRNOTAVAIL: 'unreachable',
@@ -165,18 +165,18 @@ const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   ERR_HTTP2_STREAM_ERROR: 'unreachable',
   ERR_HTTP2_STREAM_CANCEL: 'unreachable',
   ERR_HTTP2_PING_CANCEL: 'unreachable',
-  // Something else than TLS answers on the port.
+  // The port does not speak TLS.
   ERR_SSL_WRONG_VERSION_NUMBER: 'unreachable',
   ERR_SSL_PACKET_LENGTH_TOO_LONG: 'unreachable',
-  // Alerts of the node about our certificate (06-auth): none shown; foreign CA or self-signed; outside of its time; wrong key usage.
+  // The node's TLS alerts about the client certificate (06-auth): missing; foreign CA or self-signed; expired; wrong key usage.
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'certificate-required',
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: 'certificate-refused',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: 'certificate-expired',
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: 'certificate-refused',
-  // The same two since OpenSSL 3.2.
+  // OpenSSL 3.2 renamed the last two codes.
   'ERR_SSL_SSL/TLS_ALERT_CERTIFICATE_EXPIRED': 'certificate-expired',
   'ERR_SSL_SSL/TLS_ALERT_BAD_CERTIFICATE': 'certificate-refused',
-  // Our verdicts about the node's certificate.
+  // Failures to verify the node's certificate.
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'wrong-ca',
   UNABLE_TO_GET_ISSUER_CERT: 'wrong-ca',
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'wrong-ca',
@@ -217,7 +217,7 @@ function fromStatus(status: Code, text: string): TalosErrorCode {
     case Code.NotFound:
       return 'not-found';
     case Code.PermissionDenied:
-      // Not a matter of rights: this version does not know the COSI type or namespace.
+      // Talos also answers PermissionDenied for an unknown COSI type or namespace.
       return /^(resource type|namespace) ".*" is not supported$/.test(text) ? 'unimplemented' : 'permission-denied';
     case Code.Unauthenticated:
       return 'permission-denied';
@@ -227,7 +227,7 @@ function fromStatus(status: Code, text: string): TalosErrorCode {
     case Code.Aborted: // connect-node's code for ECONNRESET and a destroyed stream.
       return 'unreachable';
     case Code.ResourceExhausted:
-      // `ENHANCE_YOUR_CALM`, too many pings: the connection is gone, the state unknown. Else: META is full.
+      // `ENHANCE_YOUR_CALM` (too many pings) closes the connection with the outcome unknown. Otherwise this code means that META is full.
       return text.includes('ENHANCE_YOUR_CALM') ? 'unreachable' : 'failed';
     case Code.Internal:
     case Code.DataLoss:
@@ -235,20 +235,23 @@ function fromStatus(status: Code, text: string): TalosErrorCode {
   }
 }
 
-/** 14: seen both for a dead peer and for a part of the node that does not run yet. */
+/** gRPC status 14 means either a dead peer or a node component that is not running yet. */
 function fromUnavailable(text: string): TalosErrorCode {
-  // A Go client's words for the refusals of 06-auth, as an apid reports them that forwards to another node.
+  // Go's TLS errors (06-auth), as reported by an apid that proxies to another node.
   if (text.includes('tls: certificate required')) return 'certificate-required';
   if (text.includes('tls: expired certificate')) return 'certificate-expired';
   if (/tls: (unknown certificate authority|bad certificate)/.test(text)) return 'certificate-refused';
   if (text.includes('x509: certificate is valid for')) return 'wrong-name';
   if (text.includes('x509: certificate signed by unknown authority')) return 'wrong-ca';
-  // `… dial unix /system/run/machined/machine.sock`, `ListPodSandbox … from runtime service failed`: apid answers, what is behind it not.
+  // apid is up, but its backend is not: `… dial unix /system/run/machined/machine.sock`, `ListPodSandbox … from runtime service failed`.
   if (text.includes('dial unix ') || text.includes('from runtime service failed')) return 'not-available-yet';
   return 'unreachable';
 }
 
-/** 9: `bootstrap is not available yet`, `time is not in sync yet`, `etcd service is not ready for recovery yet`; and lasting ones. */
+/**
+ * gRPC status 9 covers permanent failures and transient ones: `bootstrap is not available yet`, `time is not in sync yet`, `etcd service is
+ * not ready for recovery yet`.
+ */
 function fromFailedPrecondition(text: string): TalosErrorCode {
   if (/already in progress|configuration was already applied/.test(text)) return 'in-progress';
   if (/\byet\b/.test(text)) return 'not-available-yet';
@@ -256,7 +259,7 @@ function fromFailedPrecondition(text: string): TalosErrorCode {
   return 'precondition-failed';
 }
 
-/** 2: machined's plain Go errors. */
+/** gRPC status 2 carries machined's plain Go errors. */
 function fromUnknown(text: string): TalosErrorCode {
   if (text.includes('rpc not supported for learner')) return 'not-available-yet';
   if (/^service ".*" not defined$|^log ".*" was not registered$/.test(text)) return 'not-found';

@@ -1,7 +1,6 @@
 /**
- * gRPC over one HTTP/2 connection, for the calls that read from nodes: one message out, one or several back. Connect's own transport does
- * the rest (uploads). A look at a hundred nodes takes thousands of small calls, and Connect's pipeline of async generators and fetch
- * Headers costs four times as much as the call itself.
+ * A lightweight gRPC client for unary and server-streaming calls over one HTTP/2 connection. Uploads use Connect's transport. Observing a
+ * hundred nodes takes thousands of small calls, and Connect's async generators and fetch Headers cost four times as much as the call itself.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
 import { constants, type ClientHttp2Stream, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
@@ -19,7 +18,7 @@ import { Code, type Transport } from '@connectrpc/connect';
 import { createMemo } from '../base/once.ts';
 import { StatusError } from './errors.ts';
 
-/** Opens streams; `NodeConnection` does it. */
+/** Opens HTTP/2 streams. Implemented by `NodeConnection`. */
 export interface GrpcConnection {
   request(method: string, path: string, headers: OutgoingHttpHeaders): Promise<ClientHttp2Stream>;
 }
@@ -28,7 +27,7 @@ export interface GrpcOptions {
   readonly connection: GrpcConnection;
   /** A larger message ends the call. */
   readonly maxMessageBytes: number;
-  /** For methods that take a stream. */
+  /** The transport for client-streaming methods. */
   readonly uploads: () => Transport;
 }
 
@@ -71,7 +70,7 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
   };
 }
 
-/** Ichor reads no metadata of answers, and the first Headers of a process load all of fetch, which takes 50 ms. */
+/** Creates Headers lazily. Ichor never reads them, and the first instance loads all of fetch, which takes 50 ms. */
 class Reply<IsStream extends boolean, Method extends DescMethod, Message> {
   readonly stream: IsStream;
   readonly method: Method;
@@ -114,7 +113,7 @@ async function only<I extends DescMessage>(schema: I, input: AsyncIterable<Messa
   throw new StatusError('nothing was given to send', Code.Internal);
 }
 
-/** All nodes are asked for the same few resources. These requests have nothing but names in them. */
+/** Requests whose encoding is cached. They contain only names, and are the same for all nodes. */
 const READS: ReadonlySet<string> = new Set(['cosi.resource.GetRequest', 'cosi.resource.ListRequest']);
 const encodedReads = createMemo<Uint8Array>(256);
 
@@ -125,7 +124,7 @@ function encode<I extends DescMessage>(schema: I, message: MessageInitShape<I>):
 
 function metadataOf(header: Metadata): OutgoingHttpHeaders {
   if (header === undefined) return {};
-  // The usual case: a session has a few fixed ones, most often none.
+  // Fast path: a session has few fixed headers, usually none.
   if (isPlain(header)) return header;
   return Object.fromEntries(new Headers(header));
 }
@@ -134,7 +133,7 @@ function isPlain(header: Metadata): header is Record<string, string> {
   return typeof header === 'object' && Object.getPrototypeOf(header) === Object.prototype;
 }
 
-/** Flag (never compressed: nothing else was asked for), length, message. */
+/** A frame starts with a compression flag (always off) and a four-byte length. */
 const PREFIX_BYTES = 5;
 
 function frameOf(message: Uint8Array): Buffer {
@@ -182,7 +181,7 @@ class Answer {
     else signal?.addEventListener('abort', this.#onAbort, { once: true });
   }
 
-  /** Undefined after the last message of a call that ended well. */
+  /** Returns undefined after the last message of a successful call. */
   async next(): Promise<Uint8Array | undefined> {
     for (;;) {
       const message = this.#messages.shift();
@@ -225,18 +224,18 @@ class Answer {
     }
     this.#rest = rest;
     if (this.#messages.length >= MESSAGES_AHEAD) this.#stream.pause();
-    if (this.#messages.length > 0) this.#rouse();
+    if (this.#messages.length > 0) this.#wakeReader();
   }
 
-  /** The first ending counts. */
+  /** Records the outcome. Later calls are ignored. */
   #finish(failure: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { failure };
     this.#signal?.removeEventListener('abort', this.#onAbort);
-    this.#rouse();
+    this.#wakeReader();
   }
 
-  #rouse(): void {
+  #wakeReader(): void {
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();
@@ -257,7 +256,7 @@ class Answer {
   }
 }
 
-/** Answers of a proxy in between (gRPC's http-grpc-status-mapping). */
+/** Maps the HTTP status from a proxy to a gRPC code (gRPC's http-grpc-status-mapping). */
 const HTTP_CODES: Readonly<Record<number, Code>> = {
   400: Code.Internal,
   401: Code.Unauthenticated,

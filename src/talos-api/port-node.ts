@@ -1,4 +1,4 @@
-/** The part of the port for the machine itself: its config, its version, its sequences, files and events. */
+/** The Talos API calls about the machine itself: config, version, sequences, files and events. */
 import type { CallOptions, ServiceHealth } from './port.ts';
 
 export type ApplyMode = 'auto' | 'no-reboot' | 'staged' | 'try' | 'reboot';
@@ -9,7 +9,7 @@ export interface ApplyRequest {
   /** `auto` is right in maintenance for 1.11–1.14. `reboot` is refused by a configured 1.14 node. */
   readonly mode: ApplyMode;
   readonly dryRun?: boolean;
-  /** With mode `try`: the time after which the node goes back by itself. One minute when absent. */
+  /** The time until the node rolls back in `try` mode. Default: one minute. */
   readonly tryTimeoutMs?: number;
 }
 
@@ -18,7 +18,7 @@ export interface ApplyResult {
   readonly mode: ApplyMode;
   /** The node's description of what it did, or would do. */
   readonly details: string;
-  /** Of a dry run: the node's own diff against its active config; empty for no changes. May hold secrets: never print it. */
+  /** The dry run's diff against the active config, empty if nothing changes. May contain secrets: never print it. */
   readonly diff: string;
   readonly warnings: readonly string[];
 }
@@ -41,7 +41,7 @@ export interface ResetRequest {
   /** Cordon, drain and leave etcd first. Needs a working etcd and Kubernetes. */
   readonly graceful: boolean;
   readonly reboot: boolean;
-  /** Empty with mode `all` or `system-disk`: the whole system disk, and the node no longer boots from it. */
+  /** An empty list with mode `all` or `system-disk` wipes the whole system disk, which then no longer boots. */
   readonly partitions: readonly { readonly label: string; readonly wipe: boolean }[];
   readonly userDisks?: readonly string[];
   readonly mode?: 'all' | 'system-disk' | 'user-disks';
@@ -66,7 +66,7 @@ export interface ClientConfiguration {
 export interface NodeCalls {
   version(options?: CallOptions): Promise<TalosVersion>;
   applyConfiguration(request: ApplyRequest, options?: CallOptions): Promise<ApplyResult>;
-  /** OK may be answered twice; `already-exists` means that it was done before. */
+  /** A repeated call may succeed too. `already-exists` means that etcd is already bootstrapped. */
   bootstrap(
     request?: { readonly recoverEtcd?: boolean; readonly skipHashCheck?: boolean },
     options?: CallOptions,
@@ -78,7 +78,7 @@ export interface NodeCalls {
   reset(request: ResetRequest, options?: CallOptions): Promise<StartedSequence>;
   shutdown(request?: { readonly force?: boolean }, options?: CallOptions): Promise<StartedSequence>;
   rollback(options?: CallOptions): Promise<void>;
-  /** MachineService.Upgrade, the way of ≤1.12: it reboots by itself. */
+  /** MachineService.Upgrade, used for Talos ≤1.12. The node reboots by itself. */
   upgrade(request: UpgradeRequest, options?: CallOptions): Promise<StartedSequence>;
   metaWrite(key: number, value: string, options?: CallOptions): Promise<void>;
   metaDelete(key: number, options?: CallOptions): Promise<void>;
@@ -94,7 +94,7 @@ export interface NodeCalls {
   /** The entries of a folder, or the file itself, devices included; undefined when there is nothing at the path. */
   listFiles(path: string, options?: CallOptions): Promise<readonly FileEntry[] | undefined>;
   mounts(options?: CallOptions): Promise<readonly Mount[]>;
-  /** The node's clock against a time server (its own choice when absent). ≥1.13 in maintenance. */
+  /** Compares the node's clock with a time server (default: the node's own). In maintenance mode this needs Talos ≥1.13. */
   time(request?: { readonly server?: string }, options?: CallOptions): Promise<TimeComparison>;
   events(request?: EventsRequest, options?: CallOptions): AsyncIterable<NodeEvent>;
   /** Kernel messages, a line each. */
@@ -138,11 +138,11 @@ export interface HealthCheckRequest {
 }
 
 export interface EventsRequest {
-  /** How many past events first: -1 for the whole history since boot, 0 (default) for none. */
+  /** The number of past events to replay: -1 for all since boot, 0 (default) for none. */
   readonly tailEvents?: number;
   /** Everything after this event's id. */
   readonly tailId?: string;
-  /** Only this actor's. An event that a sequence could not start (`locked`) carries none and is never seen through this filter. */
+  /** Filters events by actor. The event for a sequence that could not start (`locked`) has no actor, so it is filtered out. */
   readonly actorId?: string;
 }
 
@@ -153,7 +153,7 @@ export interface NodeEvent {
 }
 
 export type EventPayload =
-  /** The first one of a stream: the subscription is active. */
+  /** The first event of a stream, which confirms the subscription. */
   | { readonly kind: 'hello' }
   | {
       readonly kind: 'sequence';

@@ -1,7 +1,7 @@
 /**
- * The port to one node's Talos API, in Ichor's own types: where a node is, how it is reached, and every call that Ichor makes.
- * Implementations are TLS sockets (`sockets.ts`) and the simulator's in-process transport (in `test/support/`); one contract suite holds
- * them equal (test/contract/talos-api.ts). Every failure is a `TalosApiError` (errors.ts).
+ * The interface to one node's Talos API, in Ichor's own types. It is implemented over TLS sockets (`sockets.ts`) and by the simulator's
+ * in-process transport (in `test/support/`). Both pass the same contract tests (test/contract/talos-api.ts). Every failure is a
+ * `TalosApiError` (errors.ts).
  */
 import type { NodeMode } from './channel.ts';
 import type { NodeCalls } from './port-node.ts';
@@ -13,7 +13,7 @@ export const TRUSTD_PORT = 50_001;
 export interface TalosTarget {
   /** The node's name in the spec, for messages. */
   readonly node: string;
-  /** Address or DNS name: what the server's certificate is checked against. The socket that is dialled may be another one. */
+  /** The address or DNS name that the server's certificate must match. The dialled address may differ. */
   readonly host: string;
   readonly port: number;
 }
@@ -31,7 +31,7 @@ export interface MaintenanceOptions {
 }
 
 export interface SecureOptions {
-  /** Reach `target` through this control plane node (one `node` metadata value a call); the TLS identity is then that node's. */
+  /** Proxies calls through this control plane, using `node` metadata. TLS then verifies the control plane's identity. */
   readonly via?: TalosTarget;
 }
 
@@ -41,11 +41,11 @@ export interface TalosConnector {
   maintenance(target: TalosTarget, options?: MaintenanceOptions): TalosNodeSession;
   secure(target: TalosTarget, credentials: TalosCredentials, options?: SecureOptions): TalosNodeSession;
   /**
-   * Whichever of the two answers, over one connection: a machine in maintenance asks for no client certificate, so that the same
-   * handshake serves for both. What was met first is what the session stays (`mode`): it never takes the other for the same node.
+   * Accepts a node in either mode. One handshake works for both, because maintenance mode asks for no client certificate. The session keeps
+   * the first `mode` that it sees.
    */
   either(target: TalosTarget, credentials: TalosCredentials, options?: MaintenanceOptions): TalosNodeSession;
-  /** trustd of a control plane. Its certificate is verified as that of the Talos API is, before a token is sent. */
+  /** Connects to a control plane's trustd. The certificate is verified before any token is sent. */
   trustd(target: TalosTarget, credentials: TalosCredentials): TrustdSession;
 }
 
@@ -66,7 +66,7 @@ export interface CallOptions {
  */
 export interface TalosNodeSession extends NodeCalls, ServiceCalls, EtcdCalls, ImageCalls, DiskCalls, ResourceCalls {
   readonly target: TalosTarget;
-  /** Undefined before the first connection of a session to either. */
+  /** For an `either` session, undefined until the first connection. */
   mode(): NodeMode | undefined;
   /** Base64 of SHA-256 of the public key that the dialled node showed; undefined before the first connection. */
   peerFingerprint(): string | undefined;
@@ -78,7 +78,7 @@ export type ServiceHealth = 'healthy' | 'unhealthy' | 'unknown';
 
 export interface ServiceInfo {
   readonly id: string;
-  /** Talos' word: `Running`, `Preparing`, `Waiting`, `Finished`, `Failed`, `Skipped` … */
+  /** The Talos service state: `Running`, `Preparing`, `Waiting`, `Finished`, `Failed`, `Skipped` … */
   readonly state: string;
   readonly health: ServiceHealth;
   /** The last health message, else the last event's. */
@@ -92,11 +92,11 @@ export interface LogsRequest {
   /** `system` (default) or `k8s.io`. */
   readonly namespace?: 'system' | 'k8s.io';
   readonly follow?: boolean;
-  /** The last so many lines; the whole log when absent. */
+  /** The number of lines from the end. Default: the whole log. */
   readonly tailLines?: number;
 }
 
-/** A container of a pod, also one that has ended. */
+/** A pod's container, running or exited. */
 export interface ContainerInfo {
   /** The id that `logs` takes: `kube-system/kube-apiserver-cp-1:kube-apiserver:1f0e8c3a9b27`. */
   readonly id: string;
@@ -108,17 +108,17 @@ export interface ContainerInfo {
 
 export interface ServiceCalls {
   serviceList(options?: CallOptions): Promise<readonly ServiceInfo[]>;
-  /** Only `kubelet` and `ext-*`; for one that already runs any id answers OK and nothing happens. */
+  /** Only `kubelet` and `ext-*` can be started. Starting any service that is already running succeeds and does nothing. */
   serviceStart(id: string, options?: CallOptions): Promise<void>;
   /** Only `ext-*`. */
   serviceStop(id: string, options?: CallOptions): Promise<void>;
   /** Only `kubelet` and `ext-*`. */
   serviceRestart(id: string, options?: CallOptions): Promise<void>;
-  /** Ids of the logs of Talos itself, which `logs` takes: of services that have run, of `machined`, `kernel` and `controller-runtime`. */
+  /** The system log ids that `logs` accepts: services that have run, `machined`, `kernel` and `controller-runtime`. */
   logIds(options?: CallOptions): Promise<readonly string[]>;
-  /** Those of pods; `not-available-yet` until the CRI runs. */
+  /** Lists pod containers. Fails with `not-available-yet` until the CRI runs. */
   containers(options?: CallOptions): Promise<readonly ContainerInfo[]>;
-  /** A line each, without its newline. */
+  /** Yields log lines without their newline. */
   logs(request: LogsRequest, options?: CallOptions): AsyncIterable<string>;
 }
 
@@ -132,12 +132,12 @@ export interface EtcdCalls {
   etcdDefragment(options?: CallOptions): Promise<void>;
   /** The new leader's name; undefined when this member did not lead. */
   etcdForfeitLeadership(options?: CallOptions): Promise<string | undefined>;
-  /** Leaves, wipes its data; etcd stays finished until the next boot. */
+  /** Leaves the etcd cluster and wipes the member's data. etcd stays stopped until the next boot. */
   etcdLeave(options?: CallOptions): Promise<void>;
   etcdRemoveMember(id: bigint, options?: CallOptions): Promise<void>;
-  /** The database with its checksum behind it. Talos ends the stream without an error when it breaks off: verify what came. */
+  /** Streams the database, followed by its checksum. Verify the result, because Talos ends a truncated stream without an error. */
   etcdSnapshot(options?: CallOptions): AsyncIterable<Uint8Array>;
-  /** etcd's own file, which can be read while etcd does not run. It has no checksum, and can end early in the same way. */
+  /** Streams etcd's database file, even while etcd is down. It has no checksum, and may also be silently truncated. */
   etcdDatabaseFile(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Uploads a snapshot for the next `bootstrap({recoverEtcd: true})`. It is not checked by the node before that. */
   etcdRecover(snapshot: AsyncIterable<Uint8Array>, options?: CallOptions): Promise<void>;
@@ -145,7 +145,7 @@ export interface EtcdCalls {
 
 export interface EtcdMember {
   readonly id: bigint;
-  /** Empty until etcd has started there. */
+  /** Empty until the member has started. */
   readonly hostname: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -172,17 +172,17 @@ export interface EtcdAlarm {
   readonly alarm: 'none' | 'nospace' | 'corrupt';
 }
 
-/** Where images live: `system` for installers, `cri` for Kubernetes, `inmem` on a node that runs from memory. */
+/** The image store: `system` for installers, `cri` for Kubernetes, `inmem` on a node that runs from memory. */
 export type ImageStore = 'system' | 'cri' | 'inmem';
 
 export interface PulledImage {
-  /** With its digest where the node says it (≥1.13), else as asked for. */
+  /** The image name with its digest on Talos ≥1.13, otherwise as requested. */
   readonly name: string;
 }
 
 export type InstallerProgress =
   | { readonly kind: 'message'; readonly text: string }
-  /** Not zero is a failure that no error announces. */
+  /** A non-zero code means failure, even though the call itself succeeds. */
   | { readonly kind: 'exit'; readonly code: number };
 
 export interface ImageCalls {
@@ -234,6 +234,6 @@ export interface ResourceCalls {
     options?: CallOptions,
   ): Promise<Resource | undefined>;
   listResources(query: ResourceQuery, options?: CallOptions): Promise<readonly Resource[]>;
-  /** First what is there (`created`), then `bootstrapped` when all of a kind was listed, then changes. */
+  /** Sends `created` for existing resources, then `bootstrapped` (when watching a whole type), then changes. */
   watchResources(query: ResourceQuery & { readonly id?: string }, options?: CallOptions): AsyncIterable<ResourceEvent>;
 }

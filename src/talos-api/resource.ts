@@ -13,7 +13,7 @@ export interface ResourceMetadata {
   readonly namespace: string;
   readonly type: string;
   readonly id: string;
-  /** For equality only; 0n means `undefined`. */
+  /** Compare for equality only. 0n means `undefined`. */
   readonly version: bigint;
   /** The controller that owns it; empty for none. */
   readonly owner: string;
@@ -30,13 +30,13 @@ export interface Resource {
   readonly metadata: ResourceMetadata;
   /** The parsed spec; not yet checked (resources/ does that). */
   readonly spec: unknown;
-  /** As the node sent it. */
+  /** The raw YAML from the node. */
   readonly specYaml: string;
 }
 
 export interface ResourceQuery {
   readonly namespace: string;
-  /** The full name, `MachineStatuses.runtime.talos.dev`; aliases are talosctl's business. */
+  /** The full type name, such as `MachineStatuses.runtime.talos.dev`. Aliases only work in talosctl. */
   readonly type: string;
 }
 
@@ -48,8 +48,8 @@ export type ResourceEvent =
   | { readonly kind: 'bootstrapped' };
 
 /**
- * Parses a spec. Talos writes plain YAML of one document; MachineConfigs of 1.11 hold several, joined by `---`: their text is
- * kept as it is, like that of ≥1.12, where the spec is a string.
+ * Parses a spec, which is normally one YAML document. A multi-document MachineConfig of Talos 1.11 is returned as text, to match ≥1.12, where
+ * that spec is a string.
  */
 export function parseSpecYaml(text: string, what: string): unknown {
   if (text === '') return undefined;
@@ -60,7 +60,7 @@ export function parseSpecYaml(text: string, what: string): unknown {
   return more.length > 0 ? text : plainValue(document);
 }
 
-/** Resources are written by the library of the newest Talos in the same way as by that of the oldest. */
+/** All Talos versions write resources alike, so the newest YAML dialect reads them all. */
 function documentsOf(text: string, what: string): readonly YamlNode[] {
   try {
     return parseDocuments(text, NEWEST.minor);
@@ -74,10 +74,7 @@ export type SpecReader = (text: string, what: string) => unknown;
 
 const SPECS_KEPT = 4_096;
 
-/**
- * Remembers the specs that it read. Most answers of a node are repeated, by itself or by other nodes: parsing them again is the most costly
- * part of a look at a hundred nodes.
- */
+/** Caches parsed specs. Most repeat across polls and nodes, and reparsing them would dominate the cost of observing a hundred nodes. */
 export function createSpecReader(): SpecReader {
   const known = createMemo<unknown>(SPECS_KEPT);
   return (text, what) => known(text, () => parseSpecYaml(text, what));

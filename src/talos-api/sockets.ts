@@ -1,4 +1,4 @@
-/** The port over TLS sockets: real nodes, and the simulator's sockets. */
+/** The TalosConnector over TLS sockets, for real and simulated nodes. */
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { keyForNode } from '../pki/keys.ts';
@@ -16,13 +16,13 @@ export interface SocketOptions {
   readonly clock: Clock;
   readonly dialer: Dialer;
   /**
-   * No deadline is shorter than this by the wall clock: a simulated world may be sped up, the TLS handshakes of its sockets are not.
-   * 0 on the real network and where time waits for work, a second elsewhere.
+   * Minimum wall-clock duration of a deadline, because a simulation can speed up its clock but not TLS handshakes. Default: 0 on a real
+   * network or with a clock that waits for work, otherwise one second.
    */
   readonly leastWallMs?: number;
 }
 
-/** Talos' own limit, both ways. */
+/** Talos' limit for both requests and responses. */
 const MAX_MESSAGE_BYTES = 32 * 1024 * 1024;
 
 export function createTalosConnector(options: SocketOptions): TalosConnector {
@@ -55,7 +55,7 @@ function isExact({ clock, dialer }: SocketOptions): boolean {
   return dialer.resolve !== undefined || clock.waitsForWork === true;
 }
 
-/** Keys and authorities are read once for all connections: a hundred nodes that are dialled again and again cost a second a minute else. */
+/** Caches TLS contexts. Without the cache, redialling a hundred nodes costs a second per minute. */
 class SecureContexts {
   readonly #known = new WeakMap<TalosCredentials, SecureContext>();
   #anonymous: SecureContext | undefined;

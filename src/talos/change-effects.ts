@@ -1,31 +1,31 @@
 /**
- * What it takes until a change of a running machine's config is in effect, by the minor that the machine runs. Sources: siderolabs/talos
- * `CanApplyImmediate` (v1alpha1_runtime.go), and for each field the controller that reads it (internal/app/machined/pkg/controllers).
+ * Classifies how a config change takes effect on a running machine, per Talos minor. Sources: siderolabs/talos `CanApplyImmediate`
+ * (v1alpha1_runtime.go), and the controller that reads each field (internal/app/machined/pkg/controllers).
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
 
 export interface ChangeEffect {
   readonly kind: EffectKind;
-  /** Of `restart`: services and static pods that start anew. Those of control planes do not exist on workers. */
+  /** The services and static pods that a `restart` affects. Control-plane components do not exist on workers. */
   readonly services?: readonly string[];
-  /** Of `never`: why, in words that follow "because". */
+  /** The reason for `never`, phrased to follow "because". */
   readonly why?: string;
 }
 
 export type EffectKind =
-  /** At once, and nothing restarts. */
+  /** Applies immediately, without restarts. */
   | 'live'
   | 'restart'
-  /** At once, and it may cut the machine off. */
+  /** Applies immediately, and may cut off the machine. */
   | 'network'
   | 'reboot'
-  /** Volumes are made, grown and made anew by rules of their own. */
+  /** Volumes are created, grown and recreated by their own rules. */
   | 'volumes'
-  /** Only the installer reads it: with the next upgrade or install. */
+  /** Applies at the next upgrade or install, because only the installer reads the setting. */
   | 'installer'
-  /** A Kubernetes version, or what Talos has put into Kubernetes: with an upgrade of Kubernetes. */
+  /** Applies with a Kubernetes upgrade: component versions, and objects that Talos deploys. */
   | 'kubernetes'
-  /** Only a reset brings it about. */
+  /** Applies only after a reset. */
   | 'reset'
   | 'never'
   /** A document or field that is newer than this program. */
@@ -56,8 +56,8 @@ export function effectOf({ document, path, change, to }: ConfigPlace, talos: str
 }
 
 /**
- * etcd tells its peers a new address at once (etcd/advertised_peer.go), but listens where it did when it started: on the advertised subnets of that time,
- * or everywhere without any. So only a first list, or one more exclusion, can take effect without a reboot.
+ * etcd advertises a new address at once (etcd/advertised_peer.go), but keeps listening on the subnets it started with, or everywhere if there
+ * were none. So only a first list or an added exclusion works without a reboot.
  */
 function narrowsEtcd(path: string, to = ''): boolean {
   const list = 'cluster.etcd.advertisedSubnets';
@@ -65,8 +65,8 @@ function narrowsEtcd(path: string, to = ''): boolean {
 }
 
 /**
- * Who reports the effect of a change that restarts nothing: the kernel its parameters, Kubernetes the keys of the Node. For the other settings no component
- * does, and Ichor can only say that the node has taken them.
+ * The component that can confirm a live change: the kernel for its parameters, the Node for labels, annotations and taints. For other
+ * settings, Ichor only knows that the node accepted them.
  */
 export function reporterOf(difference: Omit<ConfigPlace, 'change'>): 'kernel' | 'node' | undefined {
   const isOneOf = (patterns: readonly string[]): boolean =>
@@ -84,13 +84,13 @@ const NODE_KEYS = [
   'KubeNodeConfig.taints',
 ];
 
-/** As the rules name it. */
+/** The path in the form that rule patterns use. */
 function placeOf({ document, path }: Omit<ConfigPlace, 'change'>): string {
   const [kind = ''] = document.split('/', 1);
   return kind === 'v1alpha1' ? path : path === '' ? kind : `${kind}.${path}`;
 }
 
-/** In a few words, for people. */
+/** A short description for the user. */
 export function effectText({ kind, services = [], why }: ChangeEffect): string {
   switch (kind) {
     case 'live':
@@ -117,7 +117,7 @@ export function effectText({ kind, services = [], why }: ChangeEffect): string {
 }
 
 type ByMinor = ChangeEffect | { readonly before: ChangeEffect; readonly since: string; readonly after: ChangeEffect };
-/** The first pattern that matches the place or a part around it counts. `*` matches anything. */
+/** The first pattern that matches the path or one of its parents wins. `*` matches anything. */
 type Rule = readonly [pattern: string, effect: ByMinor];
 
 const LIVE: ChangeEffect = { kind: 'live' };
@@ -130,7 +130,7 @@ const VOLUMES: ChangeEffect = { kind: 'volumes' };
 const KEYS = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
 const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were made with');
 const NAME = never('Kubernetes knows the node by its name, and would get a second one');
-const IDENTITY = never('it tells this cluster from others');
+const IDENTITY = never('it identifies this cluster');
 
 const API_SERVER = restart('kube-apiserver');
 const MANAGER = restart('kube-controller-manager');
@@ -138,7 +138,7 @@ const MANAGER = restart('kube-controller-manager');
 const SCHEDULER = restart('kube-apiserver', 'kube-scheduler');
 const KUBELET = restart('kubelet');
 const COMPONENTS = restart('kube-apiserver', 'kube-controller-manager', 'kube-scheduler');
-/** They reach the API by the endpoint or by KubePrism. */
+/** The components that reach the API through the endpoint or KubePrism. */
 const CLIENTS = restart('kubelet', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler');
 /** Pods go on while containerd restarts. 1.14 has a controller that does it (cri/service.go). */
 const CONTAINERD: ByMinor = { before: REBOOT, since: '1.14', after: restart('cri') };
@@ -179,7 +179,7 @@ const LEGACY: readonly Rule[] = [
   ['machine.features.kubePrism', CLIENTS],
   ['machine.features.hostDNS', LIVE],
   ['machine.features.imageCache', LIVE],
-  // Another order of its addresses may make another one the node's own.
+  // A different sort order may change the node's primary address.
   ['machine.features.nodeAddressSortAlgorithm', NETWORK],
   ['machine.features', REBOOT],
   ['machine.udev', { before: REBOOT, since: '1.14', after: LIVE }],
@@ -214,7 +214,7 @@ const LEGACY: readonly Rule[] = [
   ['cluster.discovery', LIVE],
   ['cluster.etcd.ca', KEYS],
 
-  // Talos starts etcd with the node, and never again for a change (etcd/spec.go).
+  // Talos starts etcd at boot and does not restart it for config changes (etcd/spec.go).
   ['cluster.etcd', REBOOT],
   ['cluster.externalCloudProvider.manifests', KUBERNETES],
   ['cluster.externalCloudProvider', restart('kubelet', 'kube-apiserver', 'kube-controller-manager')],
@@ -227,7 +227,7 @@ const LEGACY: readonly Rule[] = [
   ['cluster.allowSchedulingOnMasters', KUBELET],
 ];
 
-/** Any document is taken without a reboot; a controller follows it, or the next boot does. */
+/** Talos accepts any document without a reboot. Either a controller applies it, or the next boot does. */
 const DOCUMENTS: readonly Rule[] = [
   ...rulesFor(LIVE, [
     'SysctlConfig',

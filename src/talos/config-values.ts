@@ -1,7 +1,4 @@
-/**
- * The documents of machine configs as plain values. The nodes of a cluster share most of theirs word for word, so each text is parsed
- * once, however many configs hold it and however often they are looked at.
- */
+/** Parses machine config documents into plain values. Nodes share most of their documents, so each distinct text is parsed only once. */
 import { createMemo } from '../base/once.ts';
 import { fieldsOf, isRecord, textField } from '../base/record.ts';
 import { NEWEST } from '../catalog/versions.ts';
@@ -9,14 +6,17 @@ import type { YamlNode } from './yaml/node.ts';
 import { parseDocuments } from './yaml/parse.ts';
 import { plainValue } from './yaml/plain.ts';
 
-/** A hundred nodes have some fifteen documents in common and four of their own. A service looks at all nodes in turn: with too little room it would find none. */
+/**
+ * Nodes share about fifteen documents and have four of their own each. A service cycles through all nodes, so a cache that is too small would
+ * never hit.
+ */
 const TEXTS_KEPT = 16_384;
 const known = createMemo<readonly unknown[] | undefined>(TEXTS_KEPT);
 
-/** In their order, without empty ones; undefined when the text is not YAML. The result is shared and must not be changed. */
+/** Returns the non-empty documents in order, or undefined for invalid YAML. The result is shared and must not be modified. */
 export function configValues(config: string): readonly unknown[] | undefined {
   const values: unknown[] = [];
-  // At the beginning of a line this always separates documents, even in the midst of a quoted text.
+  // `---` at the start of a line always separates documents, even inside a quoted string.
   for (const text of config.split(/^---\n/m)) {
     const read = known(text, () => readValues(text));
     if (read === undefined) return undefined;
@@ -37,10 +37,10 @@ function readValues(text: string): readonly unknown[] | undefined {
   return values;
 }
 
-/** Talos hands what is under these keys on as it is: there `[]` is not the default, and `emptyDir: {}` is a volume. */
+/** Talos passes the values under these keys through unchanged, so empty values such as `[]` or `emptyDir: {}` are meaningful. */
 export const VERBATIM =
   /^(extraConfig|config|configuration|baseRuntimeSpecOverrides|overrides|auditPolicy|pods?|webhook)$/;
-/** The kind of an encryption key. */
+/** Keys whose empty map selects a type of encryption key. */
 const MARKERS: ReadonlySet<string> = new Set(['nodeID', 'tpm']);
 const emptySettings = new WeakSet<object>();
 
@@ -53,7 +53,7 @@ function markSettings(value: unknown, isVerbatim: boolean): void {
   }
 }
 
-/** A `[]` or `{}` of `configValues` that says something. */
+/** True for a `[]` or `{}` from `configValues` that is meaningful. */
 export function isEmptySetting(value: unknown): boolean {
   return typeof value === 'object' && value !== null && emptySettings.has(value);
 }
@@ -66,7 +66,7 @@ export function documentName(document: unknown): string {
   return kind === undefined ? 'v1alpha1' : name === undefined ? kind : `${kind}/${name}`;
 }
 
-/** Talos drops what is empty when it writes a config again. An empty item of a list stays: its place counts. */
+/** Drops empty values, as Talos does when it rewrites a config. Empty list items stay, because positions matter. */
 export function withoutEmpty(value: unknown): unknown {
   if (isEmptySetting(value)) return value;
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => withoutEmpty(item) ?? item);
@@ -78,14 +78,14 @@ export function withoutEmpty(value: unknown): unknown {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** Whether nothing of the value is left without what is empty. */
+/** True if the value contains only empty values. */
 export function isEmpty(value: unknown): boolean {
   if (isEmptySetting(value)) return false;
   if (Array.isArray(value)) return value.length === 0;
   return isRecord(value) ? Object.values(value).every(isEmpty) : value === undefined || value === null;
 }
 
-/** Whether both are equal without what is empty. Configs are compared at every look at a node: so nothing is copied for it. */
+/** Compares two values, ignoring empty ones. Avoids copying, because it runs at every observation of a node. */
 export function isSameValue(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (Array.isArray(one) && Array.isArray(other))
@@ -97,7 +97,7 @@ export function isSameValue(one: unknown, other: unknown): boolean {
   );
 }
 
-/** The place of an empty item counts, and so does what it is. */
+/** Empty list items must match exactly. */
 function isSameItem(one: unknown, other: unknown): boolean {
   return isSameValue(one, other) && (!isEmpty(one) || JSON.stringify(one) === JSON.stringify(other));
 }

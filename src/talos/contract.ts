@@ -36,7 +36,7 @@ export function hasDefaultSeccompProfile(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.2');
 }
 
-/** Before, the key was `allowSchedulingOnMasters`. */
+/** Older contracts use the key `allowSchedulingOnMasters`. */
 export function allowsSchedulingOnControlPlanes(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.2');
 }
@@ -64,7 +64,7 @@ export function disablesManifestsDirectory(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.3');
 }
 
-/** Before, the secret for etcd's data was an AES-CBC one. */
+/** Older contracts encrypt etcd data with AES-CBC. */
 export function hasSecretboxEncryption(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.3');
 }
@@ -102,17 +102,17 @@ export function hasNetworkDocuments(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.12');
 }
 
-/** `disablePodSecurityPolicy` is written before. */
+/** Older contracts write `disablePodSecurityPolicy`. */
 export function hidesPodSecurityPolicy(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.12');
 }
 
-/** `features.rbac` and `apidCheckExtKeyUsage` are written before. */
+/** Older contracts write `features.rbac` and `apidCheckExtKeyUsage`. */
 export function hidesRbac(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.12');
 }
 
-/** Before, the endpoint's host was put into the API server's certificate names. */
+/** Contracts before 1.12 add the endpoint's host to the API server's certificate SANs. */
 export function namesEndpointInApiServer(contract: VersionContract): boolean {
   return !isAtLeastMinor(contract, '1.12');
 }
@@ -123,7 +123,7 @@ export function usesUkiCommandLine(contract: VersionContract): boolean {
 
 // --- since 1.13 ---
 
-/** KubeSpan as a document; before, an empty `machine.network` is written. */
+/** KubeSpan has its own document. Older contracts write an empty `machine.network`. */
 export function hasKubeSpanDocument(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.13');
 }

@@ -1,4 +1,4 @@
-/** A disk's field that a selector names, as the CEL that Talos makes of it: in its patterns only `*` is special, and it also spans slashes. */
+/** Converts disk selector fields to CEL, as Talos does. In patterns only `*` is special, and it also matches slashes. */
 export function diskFieldExpression(field: string, pattern: string): string {
   const text = JSON.stringify(pattern);
   return pattern.includes('*') ? `glob(${text}, disk.${field})` : `disk.${field} == ${text}`;

@@ -11,7 +11,7 @@ import type { ReadContext } from './values/read.ts';
 import type { WriteContext } from './values/write.ts';
 import { nodeOf } from './yaml/node.ts';
 
-/** A plain value of a config: what JSON can say, and big integers. `undefined` fields are left out. */
+/** A JSON value or a bigint. `undefined` fields are omitted. */
 export type PlainValue = string | number | bigint | boolean | null | readonly PlainValue[] | PlainObject;
 
 export interface PlainObject {
@@ -56,7 +56,7 @@ export function encodeDocuments(documents: readonly Document[], minor: TalosMino
   return encodeWith(documents, contextOfMinor(minor));
 }
 
-/** As `encodeDocuments`, for a version: of a Talos newer than the known minors, unknown kinds and fields are kept. */
+/** Like `encodeDocuments`, but takes a full version. Keeps unknown kinds and fields if that Talos is newer than the tables. */
 export function encodeDocumentsFor(documents: readonly Document[], talos: string): string {
   return encodeWith(documents, contextFor(talos));
 }
@@ -69,7 +69,7 @@ export function typedDocuments(documents: readonly Document[], context: ReadCont
   });
 }
 
-/** The plain form of typed documents. Its `value` is made when it is asked for: most steps of rendering only hand documents on. */
+/** Converts typed documents to plain ones. `value` is computed lazily, because most rendering steps never read it. */
 export function plainDocuments(typed: readonly ConfigDocument[], context: WriteContext): readonly Document[] {
   return typed.map((one) => {
     let value: PlainObject | undefined;

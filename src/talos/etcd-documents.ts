@@ -95,7 +95,7 @@ function pick(fields: Fields, keys: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([key]) => keys.includes(key)));
 }
 
-/** A key that Talos has starred out stays recognizable. */
+/** A key that Talos redacted with asterisks is left unchanged. */
 function toBase64(pem: unknown): unknown {
   return typeof pem === 'string' && !/^\*+$/.test(pem) ? Buffer.from(pem).toString('base64') : pem;
 }

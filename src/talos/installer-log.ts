@@ -1,14 +1,14 @@
 /**
- * What machined's log says about the boot entries on the system disk. No resource tells that an upgrade was written and not yet booted
+ * Parses machined's log for changes to the system disk's boot entries. No resource shows that an upgrade is written but not yet booted
  * (siderolabs/talos v1alpha1_sequencer_tasks.go, internal/app/lifecycle, revert.go).
  */
 
 export type DiskNews =
   | { readonly kind: 'writing'; readonly installer: string }
   | { readonly kind: 'written' }
-  /** The installer that was announced last has not run, for example because its caller left at once. */
+  /** The last announced installer never ran, for example because the caller disconnected. */
   | { readonly kind: 'not-started' }
-  /** Its next kernel comes from the disk, without the firmware and without a boot server. */
+  /** The next kernel is loaded from disk, bypassing the firmware and any boot server. */
   | { readonly kind: 'kexec' }
   | { readonly kind: 'reverted' };
 

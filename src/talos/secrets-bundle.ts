@@ -17,7 +17,7 @@ export interface SecretsBundle {
   readonly cluster: { readonly id: string; readonly secret: string };
   readonly secrets: {
     readonly bootstraptoken: string;
-    /** A fresh bundle holds exactly one of the two; which one depends on the contract it was made for. */
+    /** A fresh bundle has exactly one of these two keys, depending on its version contract. */
     readonly secretboxencryptionsecret?: string;
     readonly aescbcencryptionsecret?: string;
   };
@@ -29,7 +29,7 @@ export interface SecretsBundle {
     readonly k8sserviceaccount: BundleKey;
     readonly os: BundleCertificate;
   };
-  /** Only after `ichor rotate`. talosctl ignores it. */
+  /** Present only after `ichor rotate`. talosctl ignores this key. */
   readonly ichor?: BundleNotes;
 }
 
@@ -81,16 +81,16 @@ export interface EncryptionKey {
 }
 
 export interface RetiredKey extends EncryptionKey {
-  /** RFC 3339: no Secret was encrypted with it from then on. Absent where that is not known. */
+  /** The time (RFC 3339) since which no Secret was encrypted with this key, if known. */
   readonly until?: string;
 }
 
 export interface BundleNotes {
-  /** An unfinished rotation: the word after `ichor rotate`, and the secrets that are to replace those of the bundle. */
+  /** An unfinished rotation: the argument of `ichor rotate`, and the new secrets. */
   readonly rotation?: {
     readonly request: string;
     readonly next: Readonly<Partial<Record<SecretName, SecretValue>>>;
-    /** Those that `all` could not rotate: the run that finishes it reports them too. */
+    /** Secrets that `all` could not rotate, kept so that the run that finishes the rotation reports them too. */
     readonly skipped?: readonly SecretName[];
   };
   /** Default `key2`, as Talos names it. */
@@ -107,12 +107,12 @@ export function currentEncryptionKey({ secrets, ichor }: SecretsBundle): Encrypt
   return { provider: 'secretbox', name: ichor?.secretsKeyName ?? 'key2', secret };
 }
 
-/** Talos has given `key1` and `key2` their meaning. */
+/** New names start at `key3`, because Talos reserves `key1` and `key2`. */
 export function nextSecretsKeyName(bundle: SecretsBundle): string {
   return `key${Math.max(2, Number(currentEncryptionKey(bundle).name.slice(3)) || 0) + 1}`;
 }
 
-/** The key that encrypts, then those that only decrypt: that of an unfinished rotation, and the retired ones. */
+/** The encryption key first, then the decrypt-only keys: from an unfinished rotation, and retired. */
 export function encryptionKeysOf(bundle: SecretsBundle): readonly EncryptionKey[] {
   const secret = bundle.ichor?.rotation?.next['secrets-key']?.key;
   const next =

@@ -9,7 +9,7 @@ export interface SecretsKey {
   readonly secret: string | undefined;
 }
 
-/** The first one encrypts. */
+/** The first key is used for encryption. */
 export function secretsKeysIn(values: readonly unknown[]): readonly SecretsKey[] {
   const documents = values.map(fieldsOf);
   const own = documents.find(({ kind }) => kind === 'KubeEtcdEncryptionConfig');

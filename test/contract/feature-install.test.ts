@@ -40,7 +40,7 @@ test('features are installed once their nodes are ready, tried by use, and remov
   expect(evidence(world).toSorted()).toEqual([
     'a pod that asks for a GPU gets one: tried on cp-1',
     'a volume keeps a file when its pod is replaced: tried on cp-1',
-    'it has figures of every node: tried on cp-1',
+    'it reports metrics for every node: tried on cp-1',
   ]);
   expect(written(world)).not.toContain('ichor-test');
   expect(plan.steps).toEqual([]);

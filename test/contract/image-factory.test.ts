@@ -68,7 +68,7 @@ test('an older factory is asked by both ids before anything is posted', async ()
 
 test('something that is no factory is recognised, and nobody there is unreachable', async () => {
   const portal = createFactoryClient({ base, clock, fetch: async () => new Response('<html>', { status: 200 }) });
-  await expect(portal.versions()).rejects.toThrow(/the answer is none of an Image Factory/);
+  await expect(portal.versions()).rejects.toThrow(/the response is not from an Image Factory/);
   await expect(createFactoryClient({ base: 'http://127.0.0.1:9', clock, fetch }).versions()).rejects.toMatchObject({
     code: 'unreachable',
   });

@@ -32,7 +32,7 @@ export interface Extension {
   readonly services?: readonly string[];
   readonly config?: ExtensionConfig;
   readonly note?: string;
-  /** From that Talos on its service waits for this file below /etc, which an EtcFileConfig gives, and reads no ExtensionServiceConfig. */
+  /** From Talos `since` on, the service waits for this file under /etc (from an EtcFileConfig) and ignores ExtensionServiceConfig. */
   readonly etcFile?: { readonly name: string; readonly since: string };
   /** Folder in siderolabs/extensions. */
   readonly path: string;
@@ -40,9 +40,9 @@ export interface Extension {
 
 /** The ExtensionServiceConfig document that the extension's service reads. */
 export interface ExtensionConfig {
-  /** Its `name`. */
+  /** The document's `name`. */
   readonly document: string;
-  /** Without it the service waits for ever. */
+  /** True if the service waits forever without the document. */
   readonly isRequired: boolean;
   readonly reads: string;
 }
@@ -51,7 +51,7 @@ export function extensionSource(extension: Extension): string {
   return `https://github.com/siderolabs/extensions/tree/main/${extension.path}`;
 }
 
-/** As a schematic wants it. */
+/** The extension's name as written in a schematic. */
 export function qualifiedName(extension: Extension): string {
   return `siderolabs/${extension.name}`;
 }

@@ -16,7 +16,7 @@ export const EXTENSIONS: readonly Extension[] = [
 
 const BY_NAME: ReadonlyMap<string, Extension> = new Map(EXTENSIONS.map((extension) => [extension.name, extension]));
 
-/** Old names; the Image Factory maps all but the last by itself, to other schematic ids. */
+/** Former names. The Image Factory accepts all but the last, but they give different schematic ids. */
 const RENAMED: Readonly<Record<string, string>> = {
   'amdgpu-firmware': 'amdgpu',
   'i915-ucode': 'i915',
@@ -31,7 +31,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   'nvidia-fabricmanager': 'nvidia-fabricmanager-lts',
 };
 
-/** Words that people write and that no release ever had. */
+/** Common wrong names that never existed, with suggestions. */
 const OFTEN_MEANT: Readonly<Record<string, readonly string[]>> = {
   nvidia: [
     'nvidia-open-gpu-kernel-modules-production',
@@ -54,11 +54,11 @@ export type ExtensionLookup =
   | { readonly kind: 'exact'; readonly extension: Extension }
   /** Use `extension`; `notice` says why, and that the schematic id changes with the name. */
   | { readonly kind: 'renamed'; readonly from: string; readonly extension: Extension; readonly notice: string }
-  /** The catalogue knows it, but not in this Talos version. */
+  /** The extension exists, but not in this Talos version. */
   | { readonly kind: 'unavailable'; readonly extension: Extension; readonly since: string }
   | { readonly kind: 'unknown'; readonly name: string; readonly nearest: readonly string[] };
 
-/** `name` with or without `siderolabs/`. The factory's own list for that version has the last word. */
+/** Accepts `name` with or without `siderolabs/`. The factory's own list for the version is authoritative. */
 export function findExtension(name: string, talos: string): ExtensionLookup {
   const short = shortName(name);
   const extension = BY_NAME.get(short);

@@ -114,7 +114,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
     findings.push({
       ...byRule('nvidia-branch'),
       message: `NVIDIA extensions of two branches on one node: ${parts.map(([name]) => name).join(', ')}`,
-      hint: 'Take all of -lts or all of -production.',
+      hint: 'Use only -lts or only -production extensions.',
       source,
     });
   }
@@ -146,12 +146,12 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   return findings;
 }
 
-/** Extensions that open an access which Talos keeps closed without them. */
+/** Extensions that widen the node's attack surface. */
 const OPEN_DOORS: readonly { readonly name: string; readonly message: string; readonly hint: string }[] = [
   {
     name: 'thunderbolt',
     message: 'every device that is plugged in is authorised without asking',
-    hint: 'Only where nobody else can reach the ports.',
+    hint: 'Use it only if the Thunderbolt ports are physically secure.',
   },
   {
     name: 'nfs-utils',
@@ -289,7 +289,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
     findings.push({
       ...byRule('extension-not-configured'),
       message: `${extension.name} has no ExtensionServiceConfig named ${config.document}: ${NEVER_BOOTED}`,
-      hint: `Its document gives ${config.reads}.`,
+      hint: `The document must provide ${config.reads}.`,
       source: NEVER_BOOTED_SOURCE,
     });
   }
@@ -332,7 +332,7 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
       rule: 'module-not-listed',
       message: isWaitedFor
         ? `${what}; without them ${NEVER_BOOTED}`
-        : `${what}; what needs it does not work until something else loads it`,
+        : `${what}; anything that depends on these modules fails until they are loaded`,
       ...(extension.modulesNote === undefined ? {} : { hint: extension.modulesNote }),
       source: isWaitedFor ? NEVER_BOOTED_SOURCE : extensionSource(extension),
     });

@@ -8,11 +8,11 @@ const PINNED = /^(?:ghcr\.io\/(siderolabs\/[\w.-]+)(?::[\w.+-]+)?|([\w./-]+))@(s
 
 export interface PinnedExtensions {
   readonly extensions: readonly string[];
-  /** By short name; absent when nothing is pinned. */
+  /** Digests by short extension name. Absent if nothing is pinned. */
   readonly digests?: Readonly<Record<string, string>>;
 }
 
-/** Text that is no pin stays as it is, for the lint. A pin may be added to an inherited name: the extension is then listed once. */
+/** Separates names from digests. Other text passes through for the linter. Pinning an inherited extension does not list it twice. */
 export function splitPins(written: readonly string[]): PinnedExtensions {
   const extensions: string[] = [];
   const digests: Record<string, string> = {};

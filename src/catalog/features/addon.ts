@@ -1,28 +1,28 @@
-/** The part of a feature that runs in the cluster, as data: what `install` puts there, how it is tried, and what must happen before it goes. */
+/** Describes a feature's in-cluster add-on: what `install` deploys, how it is tested, and what must precede its removal. */
 import { isRecord, listField, optional, textField } from '../../base/record.ts';
 import type { FeatureDocument, FeatureOptions, FeatureUse } from './feature.ts';
 
 export interface FeatureAddon {
-  /** Of its own project, fetched when it is installed. */
+  /** The upstream chart, fetched at install time. */
   readonly chart?: FeatureChart;
   /** Addresses of published manifests; `VERSION` in them stands for the version. */
   readonly manifests?: readonly string[];
-  /** Of the chart, the manifests or the image; absent where nothing is installed but tried. */
+  /** The version of the chart, manifests or image. Absent if the add-on only runs a test. */
   readonly version?: string;
-  /** Of objects that name none. */
+  /** The default namespace of the objects. */
   readonly namespace: string;
-  /** A namespace that the manifests name themselves: what they put there goes into `namespace`. */
+  /** A namespace hard-coded in the manifests. Its objects are moved to `namespace`. */
   readonly movedFrom?: string;
-  /** Where it runs and is tried; absent: on all nodes of the feature. */
+  /** The nodes that run and test the add-on. Default: all nodes with the feature. */
   readonly nodes?: readonly string[];
-  /** Its pods reach into their nodes: the namespace is made with the pod security level for that. */
+  /** The pods need host access, so the namespace gets the privileged pod security level. */
   readonly isPrivileged?: boolean;
-  /** It comes as soon as the first API server answers. */
+  /** The add-on is installed as soon as the first API server answers. */
   readonly needsNoNetwork?: boolean;
-  /** Fields for objects of the manifests, found by kind and name; maps merge. */
+  /** Patches for objects in the manifests, matched by kind and name. Maps are merged. */
   readonly changes?: readonly FeatureDocument[];
   readonly objects?: readonly FeatureDocument[];
-  /** In its namespace. */
+  /** Secrets to create in the add-on's namespace. */
   readonly secrets?: readonly FeatureSecretObject[];
   readonly proof: FeatureProof;
 }
@@ -37,30 +37,30 @@ export interface FeatureChart {
 
 export interface FeatureSecretObject {
   readonly name: string;
-  /** Options as they stand in the file: a reference is looked up when the Secret is applied. Maps and lists become JSON. */
+  /** Options as written in the cluster file. References are resolved when the Secret is applied. Maps and lists become JSON. */
   readonly data: FeatureDocument;
   /** Further values, read from the environment when the Secret is applied. They are not part of the digest, so all computers get the same plan. */
   readonly fromEnvironment?: (env: Readonly<Record<string, string | undefined>>) => Readonly<Record<string, string>>;
 }
 
 export type FeatureProof =
-  /** The API lists one for each node. */
+  /** The API must list one such object per node. */
   | { readonly what: string; readonly apiVersion: string; readonly plural: string }
-  /** One pod of the add-on's own, as a template with `metadata` and `spec`, has to succeed. */
+  /** A single pod, given as a template with `metadata` and `spec`, must succeed. */
   | { readonly what: string; readonly namespace: string; readonly pod: FeatureDocument }
-  /** On each node of the feature, one pod after another; each has to succeed. */
+  /** Pods run in sequence on each node with the feature, and all must succeed. */
   | {
       readonly what: string;
       /**
-       * For `sh -c`, with BusyBox’ programs. What a script prints before it fails is the reason that people read. What the pods of one script write
-       * to /dev/termination-log is in $EARLIER of the next.
+       * BusyBox scripts for `sh -c`. A failing script's output is shown to the user. Text written to /dev/termination-log reaches the next
+       * script as $EARLIER.
        */
       readonly scripts: readonly string[];
-      /** Of the pods. */
+      /** Extra fields for the pod spec. */
       readonly spec?: FeatureDocument;
-      /** Of their containers. */
+      /** Extra fields for the container. */
       readonly container?: FeatureDocument;
-      /** Under /data of all of them. */
+      /** The StorageClass of a volume that every pod mounts at /data. */
       readonly storageClass?: string;
       /** Groups of nodes: each later pod runs on the next node of its group, and its volume has to follow. Absent: all on the same node. */
       readonly moves?: readonly (readonly string[])[];
@@ -68,24 +68,24 @@ export type FeatureProof =
 
 /** What has to happen in the cluster before the objects of an add-on are removed. */
 export interface FeatureRemoval {
-  /** It stays in the cluster while there are volumes of this provisioner, of any StorageClass. */
+  /** The add-on is not removed while volumes of this provisioner exist, in any StorageClass. */
   readonly provisioner?: string;
-  /** Applied first: how the program is told that its removal is meant. */
+  /** Objects applied first, to confirm to the add-on that the removal is intended. */
   readonly objects?: readonly FeatureDocument[];
 }
 
-/** What the file says under `install`. */
+/** The `install` options from the cluster file. */
 export interface InstallWants {
   readonly version?: string;
-  /** In place of the chart or the manifests of the catalogue. */
+  /** Overrides the catalogue's chart or manifests. */
   readonly chart?: string;
   readonly repository?: string;
   readonly manifests?: readonly string[];
-  /** For the chart; they win. */
+  /** Chart values, which override the defaults. */
   readonly values?: FeatureDocument;
 }
 
-/** Undefined where the part in the cluster is left to others. */
+/** Returns undefined if Ichor is not asked to install the add-on. */
 export function installWants({ install }: FeatureOptions): InstallWants | undefined {
   if (install === true) return {};
   if (!isRecord(install)) return undefined;
@@ -100,7 +100,7 @@ export function installWants({ install }: FeatureOptions): InstallWants | undefi
   };
 }
 
-/** Of a volume under /data: the second pod finds what the first has written. */
+/** Persistence test for a volume at /data: the second pod reads the file that the first wrote. */
 export const KEEPS_A_FILE: readonly string[] = [
   'echo kept > /data/ichor && sync',
   'grep -q kept /data/ichor || { echo "the file of the pod before is gone"; exit 1; }',

@@ -22,7 +22,7 @@ export const AMD_GPU: FeatureDefinition = {
     const size = options['gttGiB'];
     return {
       extensions: ['amdgpu', ...(node.isVirtual ? [] : ['amd-ucode'])],
-      // Two words for one size: megabytes for the driver, pages of 4 KiB for the memory manager.
+      // The same size in two units: MiB for the driver, and 4 KiB pages for the memory manager.
       kernelArgs:
         typeof size === 'number'
           ? [`amdgpu.gttsize=${size * MIB_PER_GIB}`, `ttm.pages_limit=${size * PAGES_PER_GIB}`]
@@ -61,7 +61,7 @@ function hasOperator({ options }: FeatureUse): boolean {
   return options['operator'] === true;
 }
 
-/** The operator's own selector. The file says which nodes have a GPU, so no discovery has to know the card. */
+/** The operator's node selector. The cluster file lists the GPU nodes, so feature discovery need not recognise the card. */
 const OPERATOR_LABEL = { 'feature.node.kubernetes.io/amd-gpu': 'true' };
 const EVERYWHERE = [{ operator: 'Exists' }];
 
@@ -71,7 +71,7 @@ const OPERATOR_VALUES = {
   kmm: { enabled: false, watch: false },
   'node-feature-discovery': { enabled: false },
   installdefaultNFDRule: false,
-  // Its workflows would drain and reboot nodes by themselves.
+  // Remediation workflows would drain and reboot nodes unasked.
   remediation: { enabled: false, installCRDs: false },
   crds: { defaultCR: { install: true, upgrade: true } },
   deviceConfig: {
@@ -91,7 +91,7 @@ const OPERATOR = {
   values: OPERATOR_VALUES,
 } as const satisfies FeatureChart;
 
-/** The plugin alone suits Radeon and Ryzen; the operator is made for Instinct. Each node gets the one that it names. */
+/** The plain plugin suits Radeon and Ryzen, and the operator targets Instinct. Each node's options choose between them. */
 function amdAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const plain = uses.filter((use) => !hasOperator(use));
   const proof = {

@@ -1,4 +1,4 @@
-/** Features that live in the cluster and need something of the node: metrics, a mirror of images among the nodes, logs. */
+/** In-cluster services that need node settings: metrics, a peer-to-peer image mirror, and log shipping. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { kubeletArguments, talosDocument } from './documents.ts';
 import type { FeatureDefinition } from './feature.ts';
@@ -20,7 +20,7 @@ export const METRICS_SERVER: FeatureDefinition = {
     ],
     version: '0.9.0',
     namespace: 'kube-system',
-    proof: { what: 'it has figures of every node', apiVersion: 'metrics.k8s.io/v1beta1', plural: 'nodes' },
+    proof: { what: 'it reports metrics for every node', apiVersion: 'metrics.k8s.io/v1beta1', plural: 'nodes' },
   }),
   inCluster:
     'kubelet-serving-cert-approver first: without it logs and exec break, since nobody signs the certificates; then metrics-server, without --kubelet-insecure-tls',
@@ -87,7 +87,7 @@ export const LOG_SHIPPING: FeatureDefinition = {
             message: 'logs travel neither encrypted nor authenticated: only over a network that you trust',
           },
         ],
-  checks: () => [{ kind: 'unseen', what: 'that the collector gets lines of every node' }],
-  removal: ['The feature goes.'],
+  checks: () => [{ kind: 'unseen', what: 'that the collector receives logs from every node' }],
+  removal: ['Remove the feature from the cluster file.'],
   source: `${GUIDES}/talos/latest/configure-your-talos-cluster/logging-and-telemetry/logging`,
 };

@@ -1,4 +1,4 @@
-/** The Talos documents that several features write, in the form that the node's minor takes. */
+/** Talos documents shared by several features, in the format of the node's Talos minor. */
 import { isAtLeastMinor } from '../version.ts';
 import type { FeatureDocument, FeatureNode } from './feature.ts';
 
@@ -29,9 +29,8 @@ export function serviceConfig(
 }
 
 /**
- * An overlay network adds an address to the node, and Talos may take it for the node's own (siderolabs/talos#337, #626, #1091): kubelet
- * and etcd are bound to the LAN before the overlay comes up. What the person has set by patch is left alone. `shared` is an address of the LAN that
- * moves from node to node.
+ * Pins kubelet and etcd to the LAN, because Talos may pick an overlay network's address as the node address (siderolabs/talos#337, #626,
+ * #1091). Settings from user patches are kept. `shared` is a floating LAN address to exclude.
  */
 export function lanAddresses(
   node: FeatureNode,

@@ -15,10 +15,10 @@ import type {
 import { textOption } from './options.ts';
 
 const NAME = 'talos-backup';
-/** Talos writes the talosconfig of a ServiceAccount into a Secret of its name. */
+/** Talos writes a ServiceAccount's talosconfig into a Secret of the same name. */
 const ACCOUNT = 'talos-backup-talosconfig';
 const BUCKET_KEYS = 'talos-backup-s3';
-/** It takes one recipient, and reads USE_PATH_STYLE the wrong way round. Later builds have mended both. */
+/** This release accepts only one recipient and inverts USE_PATH_STYLE. Later builds fix both. */
 const LAST_RELEASE = 'v0.1.0-beta.3';
 /** This build has another S3 client, which sends no trailing checksums. */
 const LATER_BUILD = 'v0.1.0-beta.3-5-g07d09ec';
@@ -71,12 +71,12 @@ function apiAccess(use: FeatureUse): FeatureDocument {
 function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
   const schedule = textOption(options, 'schedule');
   if (installWants(options) === undefined) {
-    const message = '`schedule` is that of the job which `install: true` installs';
+    const message = '`schedule` has no effect without `install: true`';
     return schedule === undefined ? [] : [{ ...byRule('no-effect'), message, option: 'schedule' }];
   }
   const error = { ...byRule('feature-install'), option: 'install' } as const;
   return [
-    // Without a prefix it would choose one itself, where `ichor backup list` does not look.
+    // Without a prefix, talos-backup picks its own, which `ichor backup list` does not search.
     !parseS3Address(backup?.to ?? '')?.prefix && {
       ...error,
       message: 'talos-backup needs a bucket and a prefix to write to',
@@ -90,7 +90,7 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
     !/^(?:@[a-z]+|\S+(?: +\S+){4})$/.test(schedule ?? '@hourly') && {
       ...error,
       option: 'schedule',
-      message: '`schedule` is no cron schedule',
+      message: '`schedule` is not a cron schedule',
       hint: 'Write five fields in quotes, such as "0 */6 * * *".',
     },
   ].filter((remark) => remark !== false);
@@ -178,7 +178,7 @@ function storeVariables(
   };
 }
 
-/** It fits the Pod Security level `restricted`. */
+/** The pod meets the Pod Security level `restricted`. */
 function podOf({ cluster: { name, backup } }: FeatureUse, version: string): FeatureDocument {
   const { bucket, prefix } = parseS3Address(backup?.to ?? '') ?? {};
   const hasCa = backup?.s3.ca !== undefined;
@@ -187,7 +187,7 @@ function podOf({ cluster: { name, backup } }: FeatureUse, version: string): Feat
     CLUSTER_NAME: name,
     BUCKET: bucket,
     S3_PREFIX: prefix,
-    // The Secret supplies what the file leaves to the environment.
+    // Settings that come from the environment instead of the cluster file are in the Secret.
     ...storeVariables(backup?.s3 ?? {}, version),
     AGE_X25519_PUBLIC_KEY: recipientOf(backup, version),
     AGE_RECIPIENT_PUBLIC_KEY: isRelease ? undefined : recipientOf(backup, version),

@@ -14,14 +14,14 @@ export type FeatureOptions = Readonly<Record<string, unknown>>;
 
 export interface FeatureOption {
   /**
-   * `secret`: a reference in the file, text when documents are made. `texts`: text or a list of them. `map`: everything below it is in
-   * Talos' or the program's own format, and may have references.
+   * `secret`: a reference in the cluster file, resolved before rendering. `texts`: a string or a list of strings. `map`: free-form data for
+   * Talos or the program, which may contain references.
    */
   readonly kind: 'text' | 'texts' | 'boolean' | 'number' | 'secret' | 'map';
   readonly brief: string;
   readonly isRequired?: boolean;
   readonly values?: readonly string[];
-  /** Used in place of the secret where nothing real may be used, as in a rehearsal. Recognisable as a sample. */
+  /** An obviously fake value that replaces the secret, for example in a rehearsal. */
   readonly sample?: string;
 }
 
@@ -40,13 +40,13 @@ export interface FeatureNode {
   readonly isVirtual: boolean;
   readonly volumes: readonly { readonly name: string; readonly kind: string; readonly isFromPatch?: true }[];
   readonly labels?: Readonly<Record<string, string>>;
-  /** Those that keep pods away, with the one of a control plane that takes no workloads. Taints that only a patch sets are not known. */
+  /** Taints that repel pods, including the control-plane taint if the node runs no workloads. Taints set only by a patch are missing. */
   readonly taints?: readonly { readonly key: string; readonly effect: string }[];
-  /** The file names this node for the feature, by `nodes` or on the node or its class. Otherwise it has the feature because all do. */
+  /** True if the node was selected explicitly: by `nodes`, or on the node or its class. False if the feature is cluster-wide. */
   readonly isChosen?: boolean;
-  /** Where its virtual machine is on Proxmox VE, as far as the file says it. */
+  /** The location of the node's VM on Proxmox VE, if the cluster file gives it. */
   readonly proxmox?: { readonly host?: string; readonly vmid?: number; readonly url?: string };
-  /** Whether one of the person's patches names the word: Ichor does not set what users set themselves. */
+  /** True if a user patch mentions the word. Ichor then leaves that setting to the user. */
   isPatched(word: string): boolean;
 }
 
@@ -58,11 +58,11 @@ export interface FeatureCluster {
   readonly pods: readonly string[];
   readonly services: readonly string[];
   readonly nodeCount: number;
-  /** How many of them have this feature. */
+  /** The number of nodes with this feature. */
   readonly featureNodeCount: number;
-  /** How many nodes have this node's value of the option. */
+  /** Counts the nodes that have the same value for the option as this node. */
   readonly nodesSharing: (option: string) => number;
-  /** The lowest Talos version among those. */
+  /** The lowest Talos version among the nodes with this feature. */
   readonly oldestTalos?: string;
   readonly backup?: BackupWants | undefined;
 }
@@ -71,7 +71,7 @@ export interface FeatureCluster {
 export interface BackupWants {
   /** `s3://…`, or a folder, resolved against the file's folder. */
   readonly to: string | undefined;
-  /** The two keys are references to secrets, as they stand in the file. */
+  /** The two access keys are unresolved secret references. */
   readonly s3: {
     readonly endpoint?: string | undefined;
     readonly region?: string | undefined;
@@ -87,7 +87,7 @@ export interface BackupWants {
   readonly everyMs?: number | undefined;
 }
 
-/** Needs no secret: the image must be known before any secret is opened. */
+/** A feature's image settings. They cannot depend on secrets, which are resolved later. */
 export interface FeatureImage {
   readonly extensions?: readonly string[];
   readonly kernelArgs?: readonly string[];
@@ -97,7 +97,7 @@ export interface FeatureImage {
 
 export interface FeatureConfig {
   readonly documents?: readonly FeatureDocument[];
-  /** Tables of containerd's configuration, by their names. Those of all features become one part. */
+  /** containerd config tables by name. The tables of all features are merged into one config fragment. */
   readonly containerd?: FeatureDocument;
 }
 
@@ -106,35 +106,35 @@ export interface FeatureRemark {
   readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
-  /** Option that it is about. */
+  /** The option that the remark concerns. */
   readonly option?: string;
 }
 
 /**
- * Holds a feature's tables of containerd back from a node until everything that they need is on it: with some of them containerd does not
- * start before, and then the node does not come up.
+ * Withholds a feature's containerd config until its prerequisites exist on the node. Otherwise containerd, and with it the node, may fail to
+ * start.
  */
 export interface FeatureGate {
-  /** `containerd’s part` */
+  /** Display name of the withheld config, such as `containerd’s part`. */
   readonly what: string;
-  /** Text that is in containerd's merged configuration when a node has the part. */
+  /** Text whose presence in containerd's merged config shows that the fragment is applied. */
   readonly part: string;
   readonly until: readonly GateCondition[];
 }
 
 export interface GateCondition {
-  /** Must exist on the node. */
+  /** A path that must exist on the node. */
   readonly path: string;
-  /** And must not hold this text. */
+  /** Text that the file must not contain. */
   readonly lacks?: string;
   /** The instruction for a node where the condition is not met. */
   readonly todo: string;
 }
 
-/** Ready for use by other programs: `ichor export feature` writes it. */
+/** A file for other tools, written by `ichor export feature`. */
 export interface FeatureFile {
   readonly name: string;
-  /** Its purpose, for the line at its top. */
+  /** The file's purpose, for its header line. */
   readonly use: string;
   readonly document: FeatureDocument;
 }
@@ -146,41 +146,38 @@ export interface FeatureDefinition {
   readonly image?: (use: FeatureUse) => FeatureImage;
   /** Called with resolved secrets. */
   readonly config?: (use: FeatureUse) => FeatureConfig;
-  /** While there is a gate, configs that bring a node up do not have the `containerd` part. */
+  /** If there is a gate, the node's initial config omits the `containerd` fragment. */
   readonly gate?: (use: FeatureUse) => FeatureGate | undefined;
   /**
-   * Objects that the control planes put into the cluster, by Talos' inline manifests: small, without secrets, the same on each of them.
-   * From Talos 1.13 on they are removed with the feature.
+   * Objects deployed as Talos inline manifests. They must be small, free of secrets and identical on all control planes. From Talos 1.13 on
+   * they are removed with the feature.
    */
   readonly manifests?: (use: FeatureUse) => readonly FeatureDocument[];
-  /** Brings an overlay network, and binds kubelet and etcd to `network.subnet` so that its addresses do not become the node's. */
+  /** The feature adds an overlay network, and pins kubelet and etcd to `network.subnet` to keep them off it. */
   readonly isOverlay?: boolean;
-  /** Its documents come after those of other features: Talos adds up lists, and in some of them the later entry wins. */
+  /** The feature's documents are merged last. Talos concatenates lists, and in some lists the later entry wins. */
   readonly hasLastWord?: boolean;
-  /** Its config lets the kubelet clear unused images before its disk is full. */
+  /** The feature makes the kubelet delete unused images before the disk fills up. */
   readonly clearsImages?: boolean;
   /** Names of the ExtensionServiceConfig documents that `config` makes. */
   readonly serviceConfigs?: readonly string[];
   readonly lint?: (use: FeatureUse) => readonly FeatureRemark[];
-  /** A reason against the value of a secret option; the text must not show the value. */
+  /** Validates the value of a secret option. The remark must not reveal the value. */
   readonly checkSecret?: (option: string, value: string, options: FeatureOptions) => FeatureRemark | undefined;
   /** Reminds of things that expire. */
   readonly remind?: (options: FeatureOptions, now: Date) => FeatureRemark | undefined;
-  /**
-   * Checks after boot that prove it works, besides those for its extensions, services, modules, arguments and sysctls, which are made
-   * automatically.
-   */
+  /** Extra checks after boot. Checks for extensions, services, modules, kernel arguments and sysctls are generated automatically. */
   readonly checks?: (use: FeatureUse) => readonly Probe[];
   /** Other software that must run in the cluster so that the feature is of use. */
   readonly inCluster?: string;
-  /** That software, where Ichor installs it: for `install`. The uses are those of all nodes that have the feature. */
+  /** The add-on that `install` deploys. `uses` has one entry per node with the feature. */
   readonly addon?: (uses: readonly [FeatureUse, ...FeatureUse[]]) => FeatureAddon;
   readonly beforeRemoval?: FeatureRemoval;
-  /** Settings for that software about the nodes that have the feature, given in spec order. */
+  /** Config files for the in-cluster software. `uses` is in spec order. */
   readonly files?: (uses: readonly FeatureUse[]) => readonly FeatureFile[];
-  /** Steps that remain after the feature was removed from the file. */
+  /** Setup steps that the feature leaves to the user. */
   readonly notDone?: readonly string[];
-  /** In the order of the removal. */
+  /** Steps to remove the feature, in order. */
   readonly removal: readonly string[];
   readonly notes?: readonly string[];
   readonly source: string;

@@ -50,7 +50,7 @@ const OWN: readonly FeatureDefinition[] = [
   LOG_SHIPPING,
 ];
 
-/** The node's requirements for storage can be named as a feature of the cluster as well: its profile is then the image's part of it. */
+/** Storage hardware profiles are also available as features. The profile supplies the feature's image settings. */
 export const FEATURES: readonly FeatureDefinition[] = [
   ...OWN,
   ...GUEST_AND_STORAGE_PROFILES.filter(

@@ -1,6 +1,6 @@
 /**
- * Kata with Firecracker, on a snapshotter of block devices. Wrong steps keep a node from coming up, so that the feature goes by what is there:
- * its part of containerd's configuration is held back from a node until everything that it needs is on it.
+ * Kata with Firecracker, on a block-device snapshotter. A wrong setup order keeps the node from starting, so the containerd config is withheld
+ * until its prerequisites exist on the node.
  */
 import { byRule } from '../../reference/rules/rules.ts';
 import { isAtLeastMinor } from '../version.ts';
@@ -44,7 +44,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   },
   gate: gateOf,
   lint: (use) => [...needsKvm(use), ...lintFirecracker(use)],
-  // Without a snapshotter it promises no more than its extension.
+  // Without a snapshotter the feature only adds the extension.
   checks: (use) => {
     const gate = gateOf(use);
     if (gate === undefined) return [KVM];
@@ -63,16 +63,16 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   ],
   notes: [
     'The order matters: containerd does not come up, and so the node does not, with devmapper without its pool, or with a scratch_file that is missing. The part is held back until all is there; the next `ichor apply` then brings it, with a reboot of the node up to Talos 1.13 (`--confirm NODE`), and a restart of containerd from 1.14 on. It never sets scratch_file: without it a missing scratch file only keeps kata-fc pods from starting.',
-    'After a volume the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. That it lies in a folder below the mount does not help at boot, though a setup says so: containerd does not wait for user volumes. When it is first, kata-fc pods wait until it is started again. Without a volume the file lies on EPHEMERAL, which is always there before.',
-    'The pod that holds the scratch file’s place must not mount the volume, or Talos cannot let go of it.',
+    'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file lies on EPHEMERAL, which is always there before.',
+    'The long-running container of the scratch pod must not mount the volume, or Talos cannot unmount it.',
     'discard_unpacked_layers is set to false: a second snapshotter unpacks the same layers again, the pause image too, which has to be pulled again.',
     'Kata’s shim is /usr/local/bin/containerd-shim-kata-v2, its own configuration /usr/local/share/kata-containers/configuration.toml; Firecracker’s is configuration-fc.toml beside it.',
-    'After each upgrade of Talos hold your own patched containerd.toml against the new shipped one.',
+    'After each upgrade of Talos compare your patched containerd.toml with the new shipped one.',
   ],
   source: 'https://github.com/containerd/containerd/blob/main/docs/snapshotters/blockfile.md',
 };
 
-/** To name a volume under `after` means its scratch file is to be there, and `install` makes one. */
+/** Defaults to blockfile if a scratch file is expected: `after` names a volume for it, or `install` creates it. */
 function snapshotterOf(use: FeatureUse): string | undefined {
   const hasScratch = volumeOf(use) !== undefined || installWants(use.options) !== undefined;
   return textOption(use.options, 'snapshotter') ?? (hasScratch ? 'blockfile' : undefined);
@@ -94,8 +94,8 @@ const DISABLED = [
 ];
 
 /**
- * A part cannot take a plugin off `disabled_plugins`, so the main file is replaced: only in versions whose own file is known. That is safe before
- * the scratch file exists, because containerd then skips the plugin.
+ * A config fragment cannot remove a plugin from `disabled_plugins`, so the main file is replaced, but only on Talos versions whose stock file
+ * is known. This is safe before the scratch file exists, because containerd then skips the plugin.
  */
 function mainConfig(use: FeatureUse): readonly FeatureDocument[] {
   const { node, options } = use;
@@ -118,7 +118,7 @@ function volumeOf({ options, node }: FeatureUse): string | undefined {
   return node.volumes.some(({ name, kind }) => name === after && kind === 'user') ? after : undefined;
 }
 
-/** On EPHEMERAL unless a volume is named. */
+/** The snapshotter's root folder, which is on EPHEMERAL unless a volume is named. */
 function blockfileRoot(use: FeatureUse): string {
   const volume = volumeOf(use);
   return volume === undefined ? '/var/lib/containerd-blockfile' : `/var/mnt/${volume}/containerd-blockfile`;
@@ -209,9 +209,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
   return [];
 }
 
-/**
- * Nobody may find half a file. What stays running does not mount the volume, so that Talos can let go of it.
- */
+/** The scratch file appears atomically, by a rename. The long-running container does not mount the volume, so that Talos can unmount it. */
 function scratchMaker(use: FeatureUse): ReturnType<NonNullable<FeatureDefinition['files']>>[number] {
   const labels = { 'app.kubernetes.io/name': 'blockfile-scratch' };
   const root = blockfileRoot(use);

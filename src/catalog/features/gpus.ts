@@ -1,4 +1,4 @@
-/** Graphics processors as features: what `hardware:` says as a bare name, with options. */
+/** GPU features: the same hardware as the `hardware:` profiles, but with options. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { findHardware } from '../hardware/hardware.ts';
 import type { Probe } from '../probes/probe.ts';
@@ -55,7 +55,7 @@ export const NVIDIA: FeatureDefinition = {
           {
             ...byRule('nv-default-rt'),
             message:
-              'every pod of the node goes through the nvidia runtime: before the extension is taken away, `default` must go and the node restart',
+              'every pod of the node goes through the nvidia runtime: remove `default` and reboot the node before you remove the extension',
             option: 'default',
           },
         ]
@@ -67,7 +67,7 @@ export const NVIDIA: FeatureDefinition = {
   inCluster:
     'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by feature.node.kubernetes.io/pci-0300_10de.present',
   removal: [
-    'Pods first, then the device plugin or the GPU operator; its definitions of kinds stay, and nothing on disk.',
+    'Pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
     '`default` next, with a restart: without the extension that runtime does not exist.',
     'Then the extensions with an upgrade.',
   ],
@@ -75,14 +75,14 @@ export const NVIDIA: FeatureDefinition = {
 };
 
 /**
- * From 1.13 on Talos describes GPUs by CDI, and its guide has NVIDIA's operator in place of RuntimeClass and device plugin. Until the last node is
- * there the plugin serves them all: 1.13 has the runtime that it needs as well.
+ * From 1.13 on Talos exposes GPUs through CDI, and its guide uses NVIDIA's operator instead of a RuntimeClass and device plugin. The plugin
+ * also works on 1.13, so it stays until every GPU node is upgraded.
  */
 function hasOperator({ node, cluster: { oldestTalos = node.talos } }: FeatureUse): boolean {
   return isAtLeastMinor(oldestTalos, '1.13');
 }
 
-/** The device plugin's chart looks for it; node-feature-discovery would set others. */
+/** The device plugin's chart selects on this label, or on others that node-feature-discovery would set. */
 const GPU_PRESENT = { 'nvidia.com/gpu.present': 'true' };
 
 function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
@@ -100,7 +100,7 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
         repository: 'https://helm.ngc.nvidia.com/nvidia',
         release: 'gpu-operator',
         values: {
-          // Both are in the image.
+          // The driver and toolkit are in the Talos image.
           driver: { enabled: false },
           toolkit: { enabled: false },
           hostPaths: { driverInstallDir: '/usr/local' },
@@ -125,7 +125,7 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
   };
 }
 
-/** A feature is the same hardware with options: what proves it is said there. */
+/** A GPU feature reuses the checks of its hardware profile. */
 export function checksOfHardware(name: string): readonly Probe[] {
   const lookup = findHardware(name);
   return lookup.kind === 'exact' ? (lookup.profile.checks ?? []) : [];

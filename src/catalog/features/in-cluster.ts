@@ -1,18 +1,18 @@
-/** Objects that a feature has in the cluster, and the label by which its pods find its nodes where not every node has it. */
+/** A feature's in-cluster objects, and the node label that schedules its pods if only some nodes have the feature. */
 import { nodeLabels } from './documents.ts';
 import type { FeatureDocument, FeatureUse } from './feature.ts';
 
 export const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
 export interface RuntimeClassWants {
-  /** Of the feature, for its label. */
+  /** The feature's name, used in the node label. */
   readonly feature: string;
   readonly name: string;
   readonly handler: string;
   readonly overhead?: Readonly<Record<string, string>>;
 }
 
-/** Pods that name it go to nodes that have the runtime. */
+/** A RuntimeClass that schedules its pods on nodes with the runtime. */
 export function runtimeClass(wants: RuntimeClassWants, use: FeatureUse): FeatureDocument {
   const { feature, name, handler, overhead } = wants;
   return {
@@ -25,12 +25,12 @@ export function runtimeClass(wants: RuntimeClassWants, use: FeatureUse): Feature
   };
 }
 
-/** The label on the feature's nodes; none where all nodes have it. */
+/** Labels a node as having the feature, unless all nodes have it. */
 export function placeLabels(feature: string, use: FeatureUse): readonly FeatureDocument[] {
   return isEverywhere(use) ? [] : [nodeLabels(use.node, { [labelOf(feature)]: 'true' })];
 }
 
-/** Of a pod that is to run on the feature's nodes. */
+/** The node selector for pods that must run on the feature's nodes. */
 export function placeSelector(
   feature: string,
   use: FeatureUse,
@@ -39,8 +39,8 @@ export function placeSelector(
 }
 
 /**
- * The nodes on which storage serves pods. Control planes that take no workloads are left out, so that etcd keeps its disks to itself, unless
- * the file names one of them for the feature, or no other node has it.
+ * The nodes that serve storage. Control planes without workloads are excluded to spare etcd's disks, unless one is selected explicitly or no
+ * other node has the feature.
  */
 export function servingNodes(uses: readonly FeatureUse[]): readonly FeatureUse[] {
   const reserved = uses.filter(({ node }) => node.taints?.some(({ key }) => key === CONTROL_PLANE_TAINT));
@@ -48,7 +48,7 @@ export function servingNodes(uses: readonly FeatureUse[]): readonly FeatureUse[]
   return isWanted ? uses : uses.filter((use) => !reserved.includes(use));
 }
 
-/** What a pod must tolerate to run on each of these nodes. */
+/** The tolerations that a pod needs to run on all these nodes. */
 export function tolerationsOf(
   uses: readonly FeatureUse[],
 ): readonly { readonly key: string; readonly operator: 'Exists'; readonly effect: string }[] {

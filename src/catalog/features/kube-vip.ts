@@ -1,6 +1,6 @@
 /**
- * The VIP of the control planes, announced by kube-vip in place of Talos. Each pod asks the API server beside it and not the VIP, which does not
- * answer before kube-vip runs; a control plane whose API server has failed loses the address for the same reason.
+ * kube-vip announces the control planes' VIP instead of Talos. Each pod uses its local API server, because the VIP is down until kube-vip
+ * runs. As a result, a control plane whose API server fails loses the VIP.
  */
 import { installWants, type FeatureAddon } from './addon.ts';
 import { lanAddresses } from './documents.ts';
@@ -21,7 +21,7 @@ export const KUBE_VIP: FeatureDefinition = {
     link: { kind: 'text', brief: 'the link that gets the VIP; the one with the default route by default' },
   },
   config: ({ node, cluster }) => ({
-    // Talos leaves out its own VIP when it looks for the node's address, and does not know this one.
+    // Talos excludes only its own VIP when it picks the node address, so kube-vip's must be excluded here.
     documents:
       node.role === 'controlplane' && cluster.vip !== undefined ? lanAddresses(node, cluster.subnet, cluster.vip) : [],
   }),
@@ -88,7 +88,7 @@ function objectsOf(use: FeatureUse): readonly FeatureDocument[] {
       apiVersion: `${rbac}/v1`,
       kind: 'ClusterRole',
       metadata: { name: NAMES.role },
-      // Without services: no more than its election takes.
+      // Only the permissions for leader election, since Service load balancing is off.
       rules: [
         rule('', ['nodes'], ['list', 'get', 'watch']),
         rule('coordination.k8s.io', ['leases'], ['list', 'get', 'watch', 'update', 'create']),
@@ -119,7 +119,7 @@ function daemonSet({ options, cluster: { vip = '' } }: FeatureUse): FeatureDocum
     vip_renewdeadline: '10',
     vip_retryperiod: '2',
     ...(link === undefined ? {} : { vip_interface: link }),
-    // The API server beside it, in place of the Service, which may need the pod network.
+    // Use the local API server, because the Service may need the pod network.
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
     KUBERNETES_SERVICE_PORT: '6443',
   };
@@ -141,7 +141,7 @@ function daemonSet({ options, cluster: { vip = '' } }: FeatureUse): FeatureDocum
             {
               name: 'kube-vip',
               image: `ghcr.io/kube-vip/kube-vip:v${installWants(options)?.version?.replace(/^v/, '') ?? VERSION}`,
-              // Its figures would be open to the whole network.
+              // Disable metrics, which would be exposed to the whole network.
               args: ['manager', '--prometheusHTTPServer='],
               env: [
                 ...Object.entries(environment).map(([name, value]) => ({ name, value })),

@@ -1,4 +1,4 @@
-/** local-path-provisioner: volumes of pods in a folder of the node, on its own volume, and the settings that it needs for that. */
+/** The local-path-provisioner feature: stores pod volumes in a folder on a dedicated node volume. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { installWants, KEEPS_A_FILE, type FeatureAddon } from './addon.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
@@ -8,9 +8,9 @@ const REPOSITORY = 'https://github.com/rancher/local-path-provisioner';
 /** The version whose source was read for this; other versions take the same config. */
 const VERSION = 'v0.0.37';
 const PROVISIONER = 'rancher.io/local-path';
-/** Both upstream's manifest and its chart call it so. */
+/** The name in both the upstream manifest and the chart. */
 const CONFIG_MAP = 'local-path-config';
-/** The namespace in upstream's manifest. Changes name it too, and are moved together with all else. */
+/** The namespace in the upstream manifest. `changes` use it too, and are moved along with the manifest's objects. */
 const UPSTREAM = 'local-path-storage';
 
 export const LOCAL_PATH: FeatureDefinition = {
@@ -84,14 +84,14 @@ function namespaceOf({ options }: FeatureUse): string {
   return textOption(options, 'namespace') ?? UPSTREAM;
 }
 
-/** Where Talos mounts a user volume. */
+/** The mount point of the user volume. */
 function folderOf(use: FeatureUse): string {
   return `/var/mnt/${volumeOf(use)}`;
 }
 
 /**
- * Nodes are named unless all have the volume: on one that is neither named nor covered by a default the provisioner refuses, instead of
- * filling EPHEMERAL (provisioner.go, getPathOnNode).
+ * Lists the nodes by name unless all have the volume. On an unlisted node the provisioner then fails instead of filling EPHEMERAL
+ * (provisioner.go, getPathOnNode).
  */
 function nodePathMap(
   uses: readonly FeatureUse[],
@@ -103,7 +103,7 @@ function nodePathMap(
     : uses.map((use) => ({ node: use.node.name, paths: [folderOf(use)] }));
 }
 
-/** Upstream's own manifest, which names its namespace itself. */
+/** Installs the upstream manifest, which hard-codes its namespace. */
 function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const files = localPathFiles(uses);
   const namespace = namespaceOf(uses[0]);
@@ -164,7 +164,7 @@ function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
     },
     {
       name: 'values.yaml',
-      use: `says the same to its Helm chart; the namespace ${namespace} must have the pod security level privileged`,
+      use: `has the same settings for the Helm chart; the namespace ${namespace} must have the pod security level privileged`,
       document: { nodePathMap: paths, storageClass: { provisionerName: PROVISIONER } },
     },
   ];

@@ -1,4 +1,4 @@
-/** Longhorn: its needs for a node's image, disks and kubelet. */
+/** The Longhorn feature: image, disk and kubelet settings. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { EARLY_IMAGE_CLEARING } from '../image-space.ts';
 import { isAtLeastMinor } from '../version.ts';
@@ -71,7 +71,7 @@ export const LONGHORN: FeatureDefinition = {
   addon: longhornAddon,
   beforeRemoval: {
     provisioner: PROVISIONER,
-    // Without it Longhorn’s own job refuses to clear up.
+    // Longhorn's uninstall job refuses to run without this setting.
     objects: [
       {
         apiVersion: 'longhorn.io/v1beta2',
@@ -84,8 +84,8 @@ export const LONGHORN: FeatureDefinition = {
   inCluster:
     'Longhorn, in a namespace with the pod security level privileged, with defaultSettings.createDefaultDiskLabeledNodes=true',
   removal: [
-    'Volumes of pods first: with them goes what was on them.',
-    'Then Longhorn, by its own uninstall job, which needs the setting deleting-confirmation-flag; its definitions of kinds stay.',
+    'Volumes of pods first: their data is lost.',
+    'Then Longhorn, by its own uninstall job, which needs the setting deleting-confirmation-flag; its CRDs remain.',
     'Then the extensions with an upgrade. What Longhorn has written to the volume or folder of each node stays until that is wiped.',
   ],
   notes: [
@@ -120,7 +120,7 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
   };
 }
 
-/** Nodes without its extensions get nothing of it: its pods would fail there. */
+/** Keeps Longhorn off nodes without its extensions, because its pods would fail there. */
 function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   const [first] = uses;
   if (first === undefined) return {};
@@ -129,7 +129,7 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   const isV2 = textOption(first.options, 'engine') === 'v2';
   const serving = servingNodes(uses);
   const tolerations = tolerationsOf(serving);
-  // The chart's own pods take a list; those that the manager makes take this setting.
+  // The chart's pods take a list of tolerations. Pods created by the manager use this setting instead.
   const taintToleration = tolerations.map(({ key, effect }) => `${key}:${effect}`).join(';');
   return {
     ...(tolerations.length === 0 ? {} : { global: { tolerations } }),
@@ -150,11 +150,11 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
 
 function longhornDocuments({ options, node }: FeatureUse): readonly FeatureDocument[] {
   if (textOption(options, 'engine') === 'v2') return [];
-  // Its engine binaries are below /var/lib/longhorn for any data path, and new 1.14 clusters mount that noexec.
+  // Longhorn always keeps its engine binaries in /var/lib/longhorn, which new 1.14 clusters mount noexec.
   const executable = isAtLeastMinor(node.talos, '1.14')
     ? [talosDocument('VolumeConfig', { name: 'EPHEMERAL', mount: { secure: false } })]
     : [];
-  // From 1.14 on the kubelet's own document has no extra mounts; the lint asks for a volume there.
+  // From 1.14 on KubeletConfig has no extra mounts, so the linter requires a volume instead.
   if (hasVolume(options, node) || isAtLeastMinor(node.talos, '1.14') || node.isPatched('/var/lib/longhorn'))
     return executable;
   const path = '/var/lib/longhorn';
@@ -163,8 +163,8 @@ function longhornDocuments({ options, node }: FeatureUse): readonly FeatureDocum
 }
 
 /**
- * The disk that Longhorn makes from the node's volume, or folder, when it sees the node for the first time. It takes the whole list or
- * nothing of it (longhorn-manager types/types.go, CreateDisksFromAnnotation): volume, mount and list come from one feature.
+ * The default disk that Longhorn creates when it first sees the node. Longhorn accepts or rejects the whole list (longhorn-manager
+ * types/types.go, CreateDisksFromAnnotation), so one feature defines the volume, mount and list.
  */
 function defaultDisk({ options, node }: FeatureUse): readonly FeatureDocument[] {
   if (node.isPatched('default-disks-config')) return [];
@@ -180,7 +180,7 @@ function defaultDisk({ options, node }: FeatureUse): readonly FeatureDocument[] 
     : [{ machine: { nodeLabels: labels, nodeAnnotations: annotations } }];
 }
 
-/** For Longhorn a node under DiskPressure is not Ready, with all its disks: images must never cause that. */
+/** Longhorn stops using all disks of a node under DiskPressure, so unused images must be deleted before that. */
 function earlyImageClearing({ node }: FeatureUse): readonly FeatureDocument[] {
   if (node.isPatched('imageGCHighThresholdPercent')) return [];
   return isAtLeastMinor(node.talos, '1.14')
@@ -228,7 +228,7 @@ function hasVolume(options: FeatureUse['options'], node: FeatureUse['node']): bo
   return dataVolume(options, node) !== undefined;
 }
 
-/** Up to Talos 1.13 the data may already be in /var/lib/longhorn beside a patch's volume, so only `volume` moves it there. */
+/** Up to Talos 1.13 the data may already be in /var/lib/longhorn, so a volume defined by a patch is used only if `volume` names it. */
 function dataVolume(
   options: FeatureUse['options'],
   node: FeatureUse['node'],

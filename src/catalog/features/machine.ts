@@ -1,4 +1,4 @@
-/** Small parts of a machine: UPS, guest agent, watchdog, LLDP, registry mirrors. */
+/** Small machine features: UPS, guest agent, watchdog, LLDP, registry mirrors. */
 import { isRecord } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Probe } from '../probes/probe.ts';
@@ -30,7 +30,7 @@ export const NUT_CLIENT: FeatureDefinition = {
   checks: () => [
     { kind: 'unseen', what: 'that the UPS is on line, which its log shows: ichor logs NODE ext-nut-client' },
   ],
-  removal: ['The document goes, then the extension with an upgrade.'],
+  removal: ['The config document is removed first, then an upgrade removes the extension.'],
   notes: ['Talos knows one way to switch off: SHUTDOWNCMD is /sbin/poweroff.'],
   source: `${EXTENSIONS}/power/nut-client`,
 };
@@ -53,7 +53,7 @@ export const QEMU_GUEST_AGENT: FeatureDefinition = {
   options: {},
   image: () => ({ extensions: ['qemu-guest-agent'] }),
   checks: () => [{ kind: 'unseen', what: 'that the hypervisor shows the machine’s addresses' }],
-  removal: ['The extension goes with an upgrade.'],
+  removal: ['An upgrade removes the extension.'],
   notes: ['The agent device of the VM must be switched on: without it the service waits for ever.'],
   source: `${EXTENSIONS}/guest-agents/qemu-guest-agent`,
 };
@@ -88,11 +88,11 @@ export const WATCHDOG: FeatureDefinition = {
       type: 'WatchdogTimerStatuses.runtime.talos.dev',
       id: 'timer',
     };
-    // A patch has the last word on device and time.
+    // A patch may override the device and timeout.
     if (node.isPatched(WATCHDOG_CONFIG)) return [timer];
     return [timer, { kind: 'watchdog', device, timeout: textOption(options, 'timeout') ?? '5m' }];
   },
-  removal: ['The document goes: the timer is disarmed, and nothing stays on disk.'],
+  removal: ['The config document is removed: the timer is disarmed, and nothing stays on disk.'],
   notes: ['Choose two minutes or more: the firmware counts on through a long kexec.'],
   source: 'https://docs.siderolabs.com/talos/latest/build-and-extend-talos/cluster-operations-and-maintenance/watchdog',
 };
@@ -113,7 +113,7 @@ export const LLDPD: FeatureDefinition = {
       }),
     ],
   }),
-  removal: ['The document goes, then the extension with an upgrade.'],
+  removal: ['The config document is removed first, then an upgrade removes the extension.'],
   source: `${EXTENSIONS}/network/lldpd`,
 };
 
@@ -139,7 +139,7 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
         option: 'mirrors',
       })),
   checks: () => [{ kind: 'unseen', what: 'that images come by the mirrors, which the log of each mirror shows' }],
-  removal: ['The documents go: images come from their own registries again.'],
+  removal: ['The config documents are removed: images come from their own registries again.'],
   notes: [
     'A mirror that lives in the cluster cannot serve the images that the cluster needs to come up: leave skipFallback off.',
     'Credentials are looked up by the host of the endpoint, not by the mirrored name.',

@@ -1,4 +1,4 @@
-/** Reads and judges the options of a feature by its own list of them. */
+/** Reads a feature's options and validates them against its definition. */
 import { IchorError } from '../../base/errors.ts';
 import { isRecord } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -6,10 +6,10 @@ import { nearest } from '../nearest.ts';
 import { installWants } from './addon.ts';
 import type { FeatureDefinition, FeatureOption, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
 
-/** Every feature has them besides its own. */
+/** Options that every feature accepts. */
 const SHARED_OPTIONS: readonly string[] = ['after', 'install'];
 
-/** `isReference` tells whether a value is a reference to a secret that is elsewhere. */
+/** `isReference` returns true for a secret reference. */
 export function checkOptions(
   definition: FeatureDefinition,
   options: FeatureOptions,

@@ -1,4 +1,4 @@
-/** Volumes of pods as disks of Proxmox VE, which it moves from VM to VM. What it must know of each VM comes out of the cluster file. */
+/** The Proxmox CSI feature: pod volumes are Proxmox VE disks that move between VMs. Each VM's details come from the cluster file. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { KEEPS_A_FILE } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
@@ -30,7 +30,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
     return {
       documents: [
         ...(host === undefined ? [] : [nodeLabels(use.node, { [REGION]: region, [ZONE]: host })]),
-        // Counts when the Node registers; without it the driver looks the VM up by name.
+        // The provider id takes effect when the Node registers. Without it, the driver finds the VM by name.
         ...(vmid === undefined ? [] : [kubeletArguments(use.node, { 'provider-id': `proxmox://${region}/${vmid}` })]),
       ],
     };

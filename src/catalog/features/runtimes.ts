@@ -1,4 +1,4 @@
-/** Container runtimes beside runc: Kata, gVisor, and those that are an extension and a RuntimeClass. */
+/** Container runtimes besides runc: Kata, gVisor, and simple ones that need only an extension and a RuntimeClass. */
 import type { FeatureDefinition } from './feature.ts';
 import { placeLabels, runtimeClass } from './in-cluster.ts';
 import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
@@ -16,13 +16,13 @@ export const KATA: FeatureDefinition = {
   image: () => ({ extensions: ['kata-containers'] }),
   lint: needsKvm,
   checks: () => [KVM, { kind: 'runtime-class', handler: 'kata' }, OTHER_KERNEL],
-  // Overhead as the extension's own documentation has it.
+  // The overhead values come from the extension's documentation.
   manifests: (use) => [
     runtimeClass({ feature: 'kata', name: 'kata', handler: 'kata', overhead: { memory: '130Mi', cpu: '250m' } }, use),
   ],
   config: (use) => ({ documents: placeLabels('kata', use) }),
   addon: () => ({
-    // Its RuntimeClass comes with the machine config.
+    // The RuntimeClass is deployed by the machine config.
     namespace: 'kube-system',
     proof: ownKernelProof('kata'),
   }),
@@ -35,7 +35,7 @@ export const GVISOR: FeatureDefinition = {
   name: 'gvisor',
   title: 'gVisor sandbox',
   options: {},
-  // Talos sets it to 0 as a hardening; the sandbox needs user namespaces.
+  // Talos sets this sysctl to 0 for hardening, but the sandbox needs user namespaces.
   image: () => ({ extensions: ['gvisor'], sysctls: { 'user.max_user_namespaces': '11255' } }),
   checks: () => [
     { kind: 'runtime-class', handler: 'runsc' },
@@ -44,11 +44,11 @@ export const GVISOR: FeatureDefinition = {
   manifests: (use) => [runtimeClass({ feature: 'gvisor', name: 'gvisor', handler: 'runsc' }, use)],
   config: (use) => ({ documents: placeLabels('gvisor', use) }),
   removal: RUNTIME_REMOVAL,
-  notes: ['Where /dev/kvm is, the handler runsc-kvm is there as well.'],
+  notes: ['Nodes with /dev/kvm also have the handler runsc-kvm.'],
   source: `${EXTENSIONS}/gvisor`,
 };
 
-/** Runtimes that are their extension and a RuntimeClass, and nothing else. */
+/** Runtimes that need only an extension and a RuntimeClass. */
 export const PLAIN_RUNTIMES: readonly FeatureDefinition[] = [
   plainRuntime('spin', 'WebAssembly by Spin', 'wasmtime-spin-v2'),
   plainRuntime('wasmedge', 'WebAssembly by WasmEdge'),

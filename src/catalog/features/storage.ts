@@ -1,4 +1,4 @@
-/** Requirements of storage in the cluster for the node: iSCSI, NFS. */
+/** Node prerequisites for cluster storage: iSCSI and NFS. */
 import type { FeatureDefinition } from './feature.ts';
 
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/storage';

@@ -1,4 +1,4 @@
-/** What a tailnet has in the cluster: Tailscale's operator where it is asked for, and the proof that nodes reach one another through it. */
+/** The Tailscale add-on: the optional operator, and a test that nodes reach each other through the tailnet. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { FeatureAddon } from './addon.ts';
 import type { FeatureRemark, FeatureUse } from './feature.ts';
@@ -31,7 +31,7 @@ done`,
     },
     version: '1.102.4',
     namespace: NAMESPACE,
-    // Its proxies write routes on their nodes.
+    // The operator's proxies change routes on their nodes.
     isPrivileged: true,
     secrets: [{ name: 'operator-oauth', data: { client_id: clientId, client_secret: clientSecret } }],
     proof,
@@ -56,6 +56,6 @@ export function lintOperator({ options }: FeatureUse): readonly FeatureRemark[] 
       'Leave `operator` out; `routes: cluster` lets the tailnet reach pods and services through the nodes.',
     );
   return options['install'] === undefined || options['install'] === false
-    ? error('`operator` says how the operator is installed, and `install` is not set', 'Write `install: true`.')
+    ? error('`operator` requires `install`, which is not set', 'Write `install: true`.')
     : [];
 }

@@ -5,7 +5,7 @@ import type { FeatureConfig, FeatureDefinition, FeatureOptions, FeatureRemark, F
 import { ENVIRONMENT_OPTION, environmentLines, mapOption, secretOption, textOption, textsOption } from './options.ts';
 import { lintOperator, tailnetAddon } from './tailnet.ts';
 
-/** Days before a key lapses from which on it is said. */
+/** Warn this many days before a key expires. */
 const REMIND_DAYS = 14;
 const DAY_MS = 86_400_000;
 
@@ -57,7 +57,7 @@ export const TAILSCALE: FeatureDefinition = {
   removal: [
     'Services and Ingresses of the operator first, then the operator, where it is installed.',
     'Delete the device in the tailnet: it stays there otherwise.',
-    'The document goes, then the extension with an upgrade.',
+    'The config document is removed first, then an upgrade removes the extension.',
   ],
   notes: [
     'TS_AUTH_ONCE is set: the extension would log in at every start, and an expired key would break the next boot. State is on EPHEMERAL: wiping that makes a new device.',
@@ -68,7 +68,7 @@ export const TAILSCALE: FeatureDefinition = {
   source: 'https://github.com/siderolabs/extensions/tree/main/network/tailscale',
 };
 
-/** TS_ROUTES: the pods and services of the spec for `cluster`, so that the two never drift apart. */
+/** Builds TS_ROUTES. `cluster` expands to the spec's pod and service networks, so the routes stay in sync with them. */
 function advertisedRoutes({ options, cluster }: FeatureUse): readonly string[] {
   return textsOption(options, 'routes').flatMap((route) =>
     route === 'cluster' ? [...cluster.pods, ...cluster.services] : [route],
@@ -122,7 +122,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
   if (expires !== undefined && Number.isNaN(Date.parse(expires)))
     remarks.push({
       ...byRule('feature-option-invalid'),
-      message: `${JSON.stringify(expires)} is no day on which a key could lapse`,
+      message: `${JSON.stringify(expires)} is not a valid expiry date`,
       hint: 'Write it as 2026-12-31.',
       option: 'expires',
     });
@@ -130,7 +130,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('ts-auth-once'),
       message:
-        'with `authOnce: false` the node logs in with the key at every start: once the key has lapsed, the next boot leaves it outside',
+        'with `authOnce: false` the node logs in with the key at every start: once the key expires, the node cannot rejoin the tailnet after a reboot',
       option: 'authOnce',
     });
   if (options['hostname'] !== undefined && cluster.featureNodeCount > 1)
@@ -180,7 +180,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
   return [
     {
       ...byRule('ts-routes-part'),
-      message: `the routes have a part of the cluster’s networks, and not ${missing.join(' and ')}`,
+      message: `the routes cover some of the cluster’s networks, but not ${missing.join(' and ')}`,
       hint: 'Write `routes: cluster`: pods and services, as the spec has them.',
       option: 'routes',
     },
@@ -189,7 +189,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
 
 const NOT_SHOWN = 'The key is not shown.';
 
-/** By its beginning, which each kind of key has (tailscale.com/kb/1085, headscale CHANGELOG). */
+/** Identifies the kind of key by its prefix (tailscale.com/kb/1085, headscale CHANGELOG). */
 function checkKey(value: string, options: FeatureOptions): FeatureRemark | undefined {
   const key = value.trim();
   const wrong = (message: string, hint: string): FeatureRemark => ({
@@ -209,7 +209,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
   if (isHeadscale) {
     return key.startsWith('tskey-')
       ? wrong(
-          'gives a key of Tailscale’s, and `loginServer` names another server',
+          'is a Tailscale key, but `loginServer` names another server',
           'Make a key there: headscale preauthkeys create --tags …',
         )
       : undefined;
@@ -236,7 +236,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
   }
   if (key.startsWith('tskey-')) return undefined;
   return wrong(
-    'gives no auth key of Tailscale’s (tskey-auth-…)',
+    'is not a Tailscale auth key (tskey-auth-…)',
     'Check the reference; for Headscale name the server: loginServer: https://…',
   );
 }
@@ -260,15 +260,18 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
   };
 }
 
-/** Neither Tailscale's keys nor Headscale's hold the day. A key that a program makes is new each time, and an OAuth client does not lapse. */
+/**
+ * Tailscale and Headscale keys do not contain their expiry date. Keys from a command are always fresh, and OAuth clients do not expire, so
+ * neither gets the notice.
+ */
 function lapsesUnsaid(options: FeatureOptions): FeatureRemark | undefined {
   const isMade = options['oauth'] === true || 'exec' in mapOption(options, 'authKey');
   if (options['authKey'] === undefined || isMade) return undefined;
   return {
     severity: 'notice',
     rule: 'ts-key-expires',
-    message: 'when the Tailscale key lapses is not known here: the key itself does not say it',
-    hint: 'Write the day under `expires`, 2026-12-31: it is then said two weeks before.',
+    message: 'the expiry date of the Tailscale key is unknown, because the key does not contain it',
+    hint: 'Set `expires` to the date, such as 2026-12-31, to get a warning two weeks before.',
     option: 'authKey',
   };
 }

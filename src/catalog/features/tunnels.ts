@@ -7,7 +7,7 @@ import type { FeatureDefinition, FeatureUse } from './feature.ts';
 import { ENVIRONMENT_OPTION, environmentLines, secretOption, textOption, textsOption } from './options.ts';
 
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/network';
-const REMOVAL = ['The document goes, then the extension with an upgrade.'];
+const REMOVAL = ['The config document is removed first, then an upgrade removes the extension.'];
 
 export const CLOUDFLARED: FeatureDefinition = {
   name: 'cloudflared',
@@ -100,7 +100,7 @@ export const ZEROTIER: FeatureDefinition = {
       ? [
           {
             ...byRule('zerotier-shared-identity'),
-            message: `${cluster.nodesSharing('identity')} nodes would have one identity: ZeroTier takes them for one device that jumps about`,
+            message: `${cluster.nodesSharing('identity')} nodes would have one identity: ZeroTier treats them as a single roaming device`,
             hint: 'Leave `identity` out: each node makes its own.',
             option: 'identity',
           },
@@ -214,7 +214,7 @@ export const BIRD: FeatureDefinition = {
   source: `${EXTENSIONS}/bird2`,
 };
 
-/** The link is up, and its address has not become the node's. */
+/** Checks that the overlay link is up and that the node address is still on the LAN. */
 function overlayProbes(prefix: string, { cluster }: FeatureUse): readonly Probe[] {
   return [
     { kind: 'link', prefix },

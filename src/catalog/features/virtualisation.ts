@@ -1,4 +1,4 @@
-/** Requirements and proofs that all runtimes share which put pods into virtual machines. */
+/** Requirements and tests shared by the runtimes that run pods in virtual machines. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Probe } from '../probes/probe.ts';
 import type { FeatureProof } from './addon.ts';
@@ -13,7 +13,7 @@ export const OTHER_KERNEL: Probe = {
 export function ownKernelProof(runtimeClassName: string): FeatureProof {
   return {
     what: 'a pod of the RuntimeClass has a kernel of its own',
-    // Talos' kernels say so in their release.
+    // The release string of a Talos kernel contains "talos".
     scripts: ['case "$(uname -r)" in *talos*) echo "the pod runs on the kernel of the node"; exit 1 ;; esac'],
     spec: { runtimeClassName },
   };

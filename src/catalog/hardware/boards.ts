@@ -4,7 +4,7 @@ import type { HardwareProfile } from './profile.ts';
 interface Boards {
   readonly image: string;
   readonly source: string;
-  /** Overlay names by the Talos minor that has them first; 1.11 also means earlier versions. */
+  /** Overlay names, keyed by the first Talos minor that has them. The oldest key also covers earlier versions. */
   readonly names: Readonly<Record<string, readonly string[]>>;
 }
 

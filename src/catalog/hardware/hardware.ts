@@ -18,7 +18,7 @@ export type HardwareLookup =
   | { readonly kind: 'exact'; readonly profile: HardwareProfile }
   | { readonly kind: 'unknown'; readonly name: string; readonly nearest?: string };
 
-/** By exact name only. */
+/** Matches exact names only. */
 export function findHardware(name: string): HardwareLookup {
   const profile = BY_NAME.get(name);
   if (profile !== undefined) return { kind: 'exact', profile };
@@ -26,10 +26,7 @@ export function findHardware(name: string): HardwareLookup {
   return guess === undefined ? { kind: 'unknown', name } : { kind: 'unknown', name, nearest: guess };
 }
 
-/**
- * The profile behind another word for the same thing: an extension that it brings (`i915`), the number of a chip (`rtl8125`), a product or a
- * system in its title (`Radeon`, `Proxmox`).
- */
+/** Guesses a profile from one of its extensions (`i915`), a chip number (`rtl8125`), or a word in its title (`Radeon`, `Proxmox`). */
 function meantBy(word: string): string | undefined {
   const written = word.toLowerCase();
   const withExtension = HARDWARE.filter(({ extensions }) => extensions.includes(written)).toSorted(
@@ -103,7 +100,7 @@ function matches(pattern: PciPattern, device: PciDevice): boolean {
   return pattern.classes === undefined || pattern.classes.includes(device.classId);
 }
 
-/** Both see the same device, and only `other` knows its product id. */
+/** True if both profiles match the same device, but only `other` matches by product id. */
 function isMoreParticular(other: HardwareProfile, profile: HardwareProfile, inventory: MachineInventory): boolean {
   const general = profile.detect?.pci?.filter(({ products }) => products === undefined) ?? [];
   const particular = other.detect?.pci?.filter(({ products }) => products !== undefined) ?? [];

@@ -13,7 +13,7 @@ const NVIDIA_MODULES: readonly KernelModule[] = [
   { name: 'nvidia_drm' },
   { name: 'nvidia_modeset' },
 ];
-/** The driver shows itself in /proc; the toolkit writes the CDI description from 1.13 on. */
+/** The driver appears in /proc. The toolkit writes the CDI spec from 1.13 on. */
 const NVIDIA_CHECKS: readonly Probe[] = [
   { kind: 'pci-driver', vendor: '10de', classes: ['0300', '0302'], driver: 'nvidia' },
   { kind: 'file', path: '/proc/driver/nvidia/version' },
@@ -41,7 +41,7 @@ const AMD_GPU_CHECKS: readonly Probe[] = [
 ];
 const NVIDIA_IN_CLUSTER =
   'Up to Talos 1.12 the RuntimeClass nvidia and the NVIDIA device plugin; from 1.13 on the GPU operator with driver.enabled=false and toolkit.enabled=false.';
-/** From 1.13 on CDI takes the place of what needs it. */
+/** From 1.13 on, CDI makes this sysctl unnecessary. */
 const NVIDIA_OLDER = { before: '1.13', sysctls: { 'net.core.bpf_jit_harden': '1' } } as const;
 const GRAPHICS = ['0300', '0302', '0380'];
 

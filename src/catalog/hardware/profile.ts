@@ -8,10 +8,10 @@ export interface HardwareProfile {
   readonly name: string;
   readonly group: HardwareGroup;
   readonly title: string;
-  /** Short extension names. Empty when the base image has everything, or nothing exists. */
+  /** Short extension names. Empty if none is needed or none exists. */
   readonly extensions: readonly string[];
   readonly kernelArgs?: readonly string[];
-  /** For `machine.kernel.modules`; with parameters where one is needed. */
+  /** Entries for `machine.kernel.modules`. */
   readonly modules?: readonly KernelModule[];
   readonly sysctls?: Readonly<Record<string, string>>;
   /** Requirements of Talos before a certain minor. */
@@ -20,21 +20,18 @@ export interface HardwareProfile {
     readonly sysctls?: Readonly<Record<string, string>>;
     readonly modules?: readonly KernelModule[];
   };
-  /** For the schematic: boot files of the board. */
+  /** The schematic overlay with the board's boot files. */
   readonly overlay?: { readonly image: string; readonly name: string };
-  /** First Talos minor that has what is needed. */
+  /** The first Talos minor that supports the hardware. */
   readonly since?: string;
   readonly arch?: 'amd64' | 'arm64';
   readonly detect?: Detection;
-  /**
-   * Checks after boot that prove it works, besides those for its extensions, services, modules, arguments and sysctls, which are made
-   * automatically.
-   */
+  /** Extra checks after boot. Checks for extensions, services, modules, kernel arguments and sysctls are generated automatically. */
   readonly checks?: readonly Probe[];
   readonly notes?: readonly string[];
   /** Other software that must run in the cluster. */
   readonly inCluster?: string;
-  /** Older Talos or other circumstances where something else is right. */
+  /** URL of the profile's source. */
   readonly source: string;
 }
 
@@ -43,7 +40,7 @@ export interface KernelModule {
   readonly parameters?: readonly string[];
 }
 
-/** How Talos' hardware resources show it. Product ids are hints; vendor and class decide. */
+/** Patterns that identify the hardware in Talos' resources. Product ids are hints; vendor and class decide. */
 export interface Detection {
   /** Part of `Processors.manufacturer`. */
   readonly cpu?: string;

@@ -4,11 +4,11 @@ export interface KernelArgument {
   /** Without value: `talos.config`. */
   readonly key: string;
   readonly meaning: string;
-  /** The behaviour without it. */
+  /** The behaviour if the argument is absent. */
   readonly default?: string;
   readonly since?: string;
   readonly until?: string;
-  /** Machined does not boot without it, or with another value. */
+  /** True if machined refuses to boot when the argument is missing or changed. */
   readonly isEnforced?: boolean;
   readonly note?: string;
   readonly source: string;

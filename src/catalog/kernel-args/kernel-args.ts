@@ -111,7 +111,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
   }
   if (known === undefined) {
     const isTalos = key.startsWith('talos.');
-    // The kernel has thousands, and silently ignores unknown ones.
+    // The kernel has thousands of arguments and silently ignores unknown ones, so report only likely typos.
     const guess = isTalos ? nearest(key, BY_KEY.keys()) : oneSlipAway(key, BY_KEY.keys());
     if (!isTalos && guess === undefined) return [];
     const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is not known here`;
@@ -126,7 +126,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
     return [
       {
         ...byRule('kernel-arg-gone'),
-        message: `${key} has no effect from after Talos ${known.until}: ${known.note ?? known.meaning}`,
+        message: `${key} has no effect after Talos ${known.until}: ${known.note ?? known.meaning}`,
         source: known.source,
       },
     ];

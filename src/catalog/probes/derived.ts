@@ -1,4 +1,4 @@
-/** The probes that follow from what a part brings: each extension, service, module, argument and sysctl proves itself. */
+/** Derives a probe for each extension, service, module, kernel argument and sysctl of a feature or hardware profile. */
 import { findExtension } from '../extensions/extensions.ts';
 import { isAtLeastMinor } from '../version.ts';
 import type { NodeProbe, Probe } from './probe.ts';
@@ -6,7 +6,7 @@ import type { NodeProbe, Probe } from './probe.ts';
 export interface BroughtParts {
   /** Short names. */
   readonly extensions?: readonly string[];
-  /** `-key` takes an argument away and proves nothing by being there. */
+  /** Removals (`-key`) get no probe. */
   readonly kernelArgs?: readonly string[];
   readonly modules?: readonly { readonly name: string }[];
   readonly sysctls?: Readonly<Record<string, string>>;
@@ -35,14 +35,14 @@ export function servicesOfExtension(name: string, talos: string): readonly strin
   });
 }
 
-/** Services that an extension of earlier minors did not have. */
+/** Services added to an existing extension, with the Talos minor that added them. */
 const SERVICES_SINCE: Readonly<Record<string, string>> = { 'ext-nvidia-cdi-gen': '1.13' };
 
 function serviceProbes(name: string, talos: string): readonly NodeProbe[] {
   return servicesOfExtension(name, talos).map((id) => ({ kind: 'service', id }));
 }
 
-/** Whether the probe is one for that Talos. */
+/** True if the probe applies to this Talos version. */
 export function isForTalos(probe: Probe, talos: string): boolean {
   if (probe.kind !== 'file' && probe.kind !== 'service') return true;
   return probe.since === undefined || isAtLeastMinor(talos, probe.since);

@@ -1,4 +1,4 @@
-/** All probes of one hardware name or feature: those that follow from what it brings, then its own. */
+/** All probes of a hardware profile or feature: the derived ones, then the declared ones. */
 import type { FeatureDefinition, FeatureUse } from '../features/feature.ts';
 import { modulesOf, sysctlsOf } from '../hardware/hardware.ts';
 import type { HardwareProfile } from '../hardware/profile.ts';

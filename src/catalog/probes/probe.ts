@@ -1,24 +1,24 @@
 /**
- * What proves that a part of the catalogue is there: data that `health/` asks of a running node and cluster and `explain` prints, so that
- * the two never tell different things. One probe is one question with one answer.
+ * Probes verify that a feature or hardware profile works, one fact each. They are plain data, so `health/` runs exactly the checks that
+ * `explain` prints.
  */
 import type { FeatureGate, GateCondition } from '../features/feature.ts';
 
 export type Probe = NodeProbe | ClusterProbe | UnseenProbe;
 
-/** Asked of each node that is to have the part. */
+/** A probe that runs on each node with the feature or hardware. */
 export type NodeProbe =
   | { readonly kind: 'extension'; readonly name: string }
-  /** Of an extension: `ext-tailscale`. */
+  /** An extension service, such as `ext-tailscale`. */
   | { readonly kind: 'service'; readonly id: string; readonly since?: string }
   | { readonly kind: 'kernel-module'; readonly name: string }
   | { readonly kind: 'kernel-argument'; readonly argument: string }
   | { readonly kind: 'sysctl'; readonly key: string; readonly value: string }
   /** A device node or any other file. */
   | { readonly kind: 'file'; readonly path: string; readonly since?: string }
-  /** The whole content, without space around it. */
+  /** The file's trimmed content equals `content`. */
   | { readonly kind: 'file-content'; readonly path: string; readonly content: string }
-  /** The kernel counts down to a reset after so long, as a duration of Talos; hardware may round it up. */
+  /** The watchdog is armed with this timeout (a Talos duration). The hardware may round it up. */
   | { readonly kind: 'watchdog'; readonly device: string; readonly timeout: string }
   /** Some PCI device of the kind is there and bound to the driver. Lower-case hexadecimal, class with subclass. */
   | {
@@ -28,37 +28,37 @@ export type NodeProbe =
       readonly products?: readonly string[];
       readonly driver: string;
     }
-  /** Some link whose name begins so is not down; tunnels have no carrier, and their state is `unknown`. */
+  /** A link with this name prefix is not down. Tunnels have no carrier, so their state is `unknown`. */
   | { readonly kind: 'link'; readonly prefix: string }
   /** The link has an address, inside the range where one is given. */
   | { readonly kind: 'link-address'; readonly prefix: string; readonly range?: string }
-  /** The kernel says it at boot. Its log is a ring: a line that is not there (any more) proves nothing. */
+  /** The kernel logs this line at boot. The log is a ring buffer, so a missing line proves nothing. */
   | { readonly kind: 'kernel-log'; readonly says: string; readonly pattern: string }
   | { readonly kind: 'resource'; readonly namespace: string; readonly type: string; readonly id: string }
-  /** Of the node's spec: `u-longhorn`. */
+  /** A volume from the node's spec, such as `u-longhorn`. */
   | { readonly kind: 'volume'; readonly id: string }
   /** The address by which Kubernetes knows the node, which an overlay network can take over. */
   | { readonly kind: 'node-address'; readonly range: string }
   | { readonly kind: 'allocatable'; readonly resource: string }
-  /** A part that is held back from the node until a condition is met. */
+  /** Config that is withheld from the node until a condition is met. */
   | { readonly kind: 'gate'; readonly gate: FeatureGate }
-  /** local-path-provisioner makes volumes of pods on that volume of the node, and nowhere else. */
+  /** local-path-provisioner stores pod volumes only on this node volume. */
   | {
       readonly kind: 'provisioner-path';
       readonly namespace: string;
       readonly configMap: string;
       readonly volume: string;
     }
-  /** Of the Node object; one of them is enough. `setBy`: node-feature-discovery when absent. */
+  /** The Node has at least one of these labels. `setBy` defaults to node-feature-discovery. */
   | { readonly kind: 'node-label'; readonly anyOf: readonly string[]; readonly setBy?: string };
 
-/** Asked once. What is missing there may be put by someone else: it is waited for, and no failure. */
+/** A probe that runs once per cluster. Someone else may install the missing object, so its absence means waiting, not failure. */
 export type ClusterProbe =
   | { readonly kind: 'runtime-class'; readonly handler: string }
   | { readonly kind: 'storage-class'; readonly provisioner: string }
-  /** Longhorn takes its nodes for Ready, and puts volumes on their disks. */
+  /** Longhorn considers its nodes Ready and their disks schedulable. */
   | { readonly kind: 'longhorn-disks' }
-  /** Some pod with the labels is Running and Ready. `chartSelector`: those that its Helm chart gives, where they are others. */
+  /** A matching pod is Running and Ready. `chartSelector` gives the Helm chart's labels, if they differ. */
   | {
       readonly kind: 'pods';
       readonly namespace: string;
@@ -66,13 +66,13 @@ export type ClusterProbe =
       readonly chartSelector?: string;
     };
 
-/** A fact that no API shows which Ichor can ask. It is named, and never passes. */
+/** A fact that Ichor cannot verify through any API. It is reported, but never passes. */
 export interface UnseenProbe {
   readonly kind: 'unseen';
   readonly what: string;
 }
 
-/** As a statement: what is so when the probe holds. */
+/** States the condition that the probe checks. */
 export function describeProbe(probe: Probe): string {
   switch (probe.kind) {
     case 'extension':

@@ -120,7 +120,7 @@ test('a bundle that was damaged on its way is found out, file by file', async ()
   await rm(blobPath(target, images[1]?.sha256 ?? ''));
 
   expect(await verifyBundle(target)).toEqual([
-    { sha256: kernel, of: 'kernel-amd64', why: 'has other content than when it was made' },
+    { sha256: kernel, of: 'kernel-amd64', why: 'has changed since the bundle was created' },
     { sha256: images[1]?.sha256, of: VM.urls.installer, why: 'is missing' },
   ]);
 });

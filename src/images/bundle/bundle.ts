@@ -19,7 +19,7 @@ const image = z.object({
   host: z.string(),
   repository: z.string(),
   tag: z.string().optional(),
-  /** Of its manifest or index. */
+  /** The hash of the image's manifest or index. */
   sha256,
   manifests: z.array(manifest),
   blobs: z.array(blob),
@@ -64,12 +64,12 @@ export function blobPath(folder: string, sha: string): string {
 
 export interface BundleProblem {
   readonly sha256: string;
-  /** The image or file that it is part of. */
+  /** The image or file that the blob belongs to. */
   readonly of: string;
   readonly why: string;
 }
 
-/** Reads every byte again. Empty: the folder arrived unchanged. */
+/** Rehashes every blob. Returns no problems if the bundle is intact. */
 export async function verifyBundle(folder: string): Promise<readonly BundleProblem[]> {
   const { assets, images } = await readBundle(folder);
   const expected = new Map<string, { readonly sizeBytes: number; readonly of: string }>();
@@ -89,5 +89,5 @@ async function blobProblem(path: string, sha: string, sizeBytes: number): Promis
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return 'is missing';
   if (found.size !== sizeBytes) return `has ${found.size} bytes, and it should have ${sizeBytes}`;
-  return (await hashFile(path, 'sha256')) === sha ? undefined : 'has other content than when it was made';
+  return (await hashFile(path, 'sha256')) === sha ? undefined : 'has changed since the bundle was created';
 }

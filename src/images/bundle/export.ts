@@ -1,4 +1,4 @@
-/** Fills a bundle with the assets, schematics and images of a cluster's nodes. May be run again: what is there is kept. */
+/** Fills a bundle with the assets, schematics and images of a cluster's nodes. A rerun keeps existing files. */
 import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../base/system.ts';
@@ -23,18 +23,18 @@ export interface BundleRequest {
   readonly folder: string;
   /** One for each kind of node. */
   readonly plans: readonly ImagePlan[];
-  /** The files that each is booted from. */
+  /** The boot assets to include for each plan. */
   readonly assets: readonly BundledAssetName[];
-  /** Images of which the ISO alone is wanted: sticks that stay at an older Talos. */
+  /** Images that only need an ISO, for boot media pinned to an older Talos. */
   readonly media?: readonly ImagePlan[];
-  /** Images with a node's META values: their UKIs and disk images are wanted. */
+  /** Images with a node's META values. Only their UKIs and disk images are included. */
   readonly firstBoot?: readonly ImagePlan[];
-  /** Besides the installers: what Kubernetes and the add-ons run. */
+  /** Container images for Kubernetes and the add-ons. Installers are always included. */
   readonly images?: readonly string[];
   readonly signal?: AbortSignal;
-  /** A sentence for each thing that is begun. */
+  /** Called with a description when each step starts. */
   readonly onStep?: (text: string) => void;
-  /** Of the boot asset that was begun last. */
+  /** Download progress of the current boot asset. */
   readonly onProgress?: (progress: DownloadProgress) => void;
 }
 

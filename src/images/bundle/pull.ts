@@ -1,6 +1,6 @@
 /**
- * Copies a container image out of a registry into a bundle: the manifests of the wanted architectures and all their blobs, each judged
- * by its digest (OCI distribution specification; anonymous tokens as Docker's registries ask for them).
+ * Pulls a container image into a bundle: the manifests of the wanted architectures and their blobs, each verified by digest. Follows the OCI
+ * distribution specification, with Docker's anonymous tokens.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, rename, stat, writeFile } from 'node:fs/promises';
@@ -59,7 +59,7 @@ export async function pullImage(text: string, options: PullOptions): Promise<Bun
       inner.push(await readManifest(registry, wanted.digest, options));
   }
   if (root.content.manifests !== undefined && inner.length === 0) {
-    throw new IchorError('not-found', `${text} is not there for ${options.architectures.join(' or ')}`);
+    throw new IchorError('not-found', `${text} is not available for ${options.architectures.join(' or ')}`);
   }
   const blobs = new Map<string, Descriptor>();
   for (const { content } of [root, ...inner])
@@ -80,7 +80,7 @@ export async function pullImage(text: string, options: PullOptions): Promise<Bun
 interface Registry {
   readonly base: string;
   readonly repository: string;
-  /** Answers the registry's demand for a token, also when an earlier one has expired. */
+  /** Fetches a token when the registry asks for one, including after expiry. */
   readonly fetch: Fetch;
 }
 
@@ -117,7 +117,7 @@ async function readManifest(registry: Registry, reference: string, options: Pull
 async function fetchBlob(registry: Registry, { digest, size }: Descriptor, options: PullOptions): Promise<void> {
   const sha256 = digest.slice('sha256:'.length);
   const path = blobPath(options.folder, sha256);
-  // What `ichor image bundle verify` has found to be damaged is mended by the next run.
+  // Rehash existing blobs, so that a rerun repairs the damage that `ichor image bundle verify` reports.
   const present = (await stat(path).catch(() => undefined))?.size;
   if (present === size && (await hashFile(path, 'sha256')) === sha256) return;
   const url = `${registry.base}/v2/${registry.repository}/blobs/${digest}`;

@@ -79,7 +79,7 @@ function findBlob(images: readonly BundledImage[], reference: string): Sendable 
   return found === undefined ? undefined : { ...found, type: 'application/octet-stream' };
 }
 
-/** With ranges, so that what stopped can be continued; the ETag is the content's own digest. */
+/** Supports ranges for resumed downloads. The ETag is the content digest. */
 function sendBlob(folder: string, context: Context, { sha256, sizeBytes, type }: Sendable): Response {
   const etag = `"${sha256}"`;
   const headers = { etag, 'content-type': type, 'docker-content-digest': `sha256:${sha256}`, 'accept-ranges': 'bytes' };
@@ -97,7 +97,7 @@ function sendBlob(folder: string, context: Context, { sha256, sizeBytes, type }:
   return new Response(streamOf(blobPath(folder, sha256), start), answer);
 }
 
-/** Reads on only as fast as the other side takes it. */
+/** Streams a file with backpressure. */
 function streamOf(path: string, start: number): ReadableStream<Uint8Array> {
   const pieces = createReadStream(path, { start })[Symbol.asyncIterator]();
   return new ReadableStream<Uint8Array>({

@@ -1,6 +1,6 @@
 /**
- * Downloaded images, kept by the SHA-256 of their content. A file is found here only after its whole content was judged; what
- * was not is under `partial/` and is never given out. Several processes may share the folder.
+ * A cache of downloaded images, addressed by SHA-256. Files stay under `partial/`, and are never returned, until they are fully verified.
+ * Several processes may share the folder.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
@@ -23,17 +23,17 @@ export interface AssetCacheOptions {
   readonly folder: string;
   readonly fetch: Fetch;
   readonly clock: Clock;
-  /** The least recently used go first when all files together are larger; 20 GiB by default. */
+  /** Total size above which the least recently used files are evicted. Default: 20 GiB. */
   readonly limitBytes?: number;
   readonly timeouts?: Pick<DownloadOptions, 'firstByteTimeoutMs' | 'stallTimeoutMs' | 'attempts'>;
 }
 
 export interface AssetRequest {
   readonly url: string;
-  /** By the file name of the URL when absent. */
+  /** Default: inferred from the file name in the URL. */
   readonly kind?: AssetKind;
   readonly checksum?: Checksum;
-  /** Exact, when it is known from elsewhere. */
+  /** The exact size, if known. */
   readonly sizeBytes?: number;
   readonly onProgress?: (progress: DownloadProgress) => void;
   readonly signal?: AbortSignal;
@@ -42,7 +42,7 @@ export interface AssetRequest {
 export interface CachedAsset {
   readonly url: string;
   readonly path: string;
-  /** Lower-case hexadecimal, of the content. */
+  /** The content hash, in lower-case hexadecimal. */
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly kind: AssetKind;
@@ -51,9 +51,9 @@ export interface CachedAsset {
 }
 
 export interface AssetCache {
-  /** From the folder, or downloaded, judged and then kept. Throws without leaving anything to be found. */
+  /** Returns the cached file, or downloads, verifies and caches it. A failure leaves no cache entry. */
   get(request: AssetRequest): Promise<CachedAsset>;
-  /** Only from the folder; undefined when it is not there, or is not any more what was kept. */
+  /** Looks up a file without downloading. Undefined if it is missing or corrupt. */
   find(url: string): Promise<CachedAsset | undefined>;
   /** All cached files, most recently used first. */
   list(): Promise<readonly CachedAsset[]>;
@@ -69,7 +69,7 @@ const entry = z.object({
 type Entry = z.infer<typeof entry>;
 
 const DEFAULT_LIMIT_BYTES = 20 * 2 ** 30;
-/** After so long nobody takes up a download that was begun. */
+/** Partial downloads older than this are deleted. */
 const FORGOTTEN_MS = 7 * 24 * 60 * 60_000;
 
 export function createAssetCache(options: AssetCacheOptions): AssetCache {
@@ -123,7 +123,7 @@ async function lockAsset(
   }
 }
 
-/** A kept file that has another checksum than the one now asked for is not it. */
+/** Finds a cached file that matches the requested size and checksum. */
 async function findFitting(options: AssetCacheOptions, request: AssetRequest): Promise<CachedAsset | undefined> {
   const found = await find(options, request.url);
   if (found === undefined) return undefined;
@@ -139,7 +139,7 @@ async function find(options: AssetCacheOptions, url: string): Promise<CachedAsse
   if (known === undefined) return undefined;
   const path = blobPath(options, known.sha256);
   const size = (await stat(path).catch(() => undefined))?.size;
-  // Months may lie between, and what is given out is written to sticks and booted.
+  // Rehash on every use: the file may be months old, and machines will boot from it.
   if (size !== known.sizeBytes || (await hashFile(path, 'sha256')) !== known.sha256) return undefined;
   await touch(entryPath(options, url), options.clock);
   return { ...known, path, wasCached: true };
@@ -188,7 +188,7 @@ async function problemOf(
     : `has the ${algorithm} ${actual}, and ${hex.toLowerCase()} is published`;
 }
 
-/** The blob first, then the entry by which it is found; both appear whole or not at all. */
+/** Stores the blob, then its index entry. Both writes are atomic. */
 async function land(options: AssetCacheOptions, partial: string, found: Entry): Promise<void> {
   await mkdir(join(options.folder, 'blobs'), { recursive: true });
   await mkdir(join(options.folder, 'entries'), { recursive: true });
@@ -200,7 +200,7 @@ async function land(options: AssetCacheOptions, partial: string, found: Entry): 
   await touch(path, options.clock);
 }
 
-/** They do not count for the limit, and would stay for ever. */
+/** Deletes abandoned partial downloads, which eviction does not cover. */
 async function removeForgotten({ folder, clock }: AssetCacheOptions): Promise<void> {
   const partial = join(folder, 'partial');
   for (const name of await readdir(partial)) {
@@ -239,7 +239,7 @@ async function list(options: AssetCacheOptions): Promise<readonly CachedAsset[]>
     const foundAt = await changeOf(join(folder, name));
     if (known === undefined || foundAt === undefined) continue;
     const path = blobPath(options, known.sha256);
-    // A server keeps the time of the files that it gives out (`in-use.ts`).
+    // A running server refreshes the mtime of the blobs that it serves (`in-use.ts`).
     const usedAt = Math.max(foundAt, (await changeOf(path)) ?? 0);
     found.push({ asset: { ...known, path, wasCached: true }, usedAt });
   }
@@ -252,7 +252,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   try {
     return entry.parse(JSON.parse(text));
   } catch {
-    // Written by another version: as if it were not there, so that it is fetched again.
+    // Treat an entry from another version as missing, so that the file is downloaded again.
     return undefined;
   }
 }

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 export type AssetKind = 'kernel' | 'initramfs' | 'iso' | 'uki' | 'disk' | 'cmdline' | 'pxe' | 'schematic' | 'any';
 
 const MIB = 2 ** 20;
-/** Nothing of these kinds is smaller; an error page always is. */
+/** Minimum plausible size per kind, to catch error pages. */
 const SMALLEST: Readonly<Record<AssetKind, number>> = {
   kernel: MIB,
   initramfs: MIB,
@@ -19,7 +19,7 @@ const SMALLEST: Readonly<Record<AssetKind, number>> = {
 /** ISO 9660 has its mark at sector 16. */
 const HEAD_BYTES = 36_864;
 
-/** Undefined when the file is of the kind; else what is wrong with it, as the end of a sentence. */
+/** Returns undefined for a valid file. Otherwise describes the problem, in words that follow the file's name. */
 export async function contentProblem(path: string, kind: AssetKind): Promise<string | undefined> {
   const file = await open(path, 'r');
   try {
@@ -52,7 +52,7 @@ function isOfKind(head: Buffer, kind: AssetKind): boolean {
     case 'kernel':
       return isKernel(head);
     case 'initramfs':
-      // With microcode in front it begins with an uncompressed archive.
+      // An initramfs with early microcode starts with an uncompressed cpio archive.
       return isXz(head) || isZstd(head) || head.toString('latin1', 0, 6) === '070701';
     case 'iso':
       return isIso(head);

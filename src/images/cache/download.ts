@@ -1,6 +1,6 @@
 /**
- * One file over HTTP into one file on disk: goes on where it stopped (Range with If-Range), tells its progress, and tries again
- * when the connection breaks or stalls. It does not judge the content.
+ * Downloads a file over HTTP. Resumes (Range with If-Range), reports progress, and retries if the connection breaks or stalls. Does not verify
+ * the content.
  */
 import { open, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -17,11 +17,11 @@ export interface DownloadOptions {
   readonly clock: Clock;
   readonly onProgress?: ((progress: DownloadProgress) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Until the first byte: a factory builds an image at the first request. 30 minutes by default. */
+  /** Default: 30 minutes, because a factory builds the image on the first request. */
   readonly firstByteTimeoutMs?: number | undefined;
-  /** Between two pieces; 60 seconds by default. */
+  /** Timeout between two chunks. Default: 60 seconds. */
   readonly stallTimeoutMs?: number | undefined;
-  /** Attempts that brought nothing before it gives up; 5 by default. */
+  /** Maximum number of attempts without progress. Default: 5. */
   readonly attempts?: number | undefined;
 }
 
@@ -31,7 +31,7 @@ interface Partial {
   readonly validatorPath: string;
 }
 
-/** Resolves with the number of bytes once the file is whole, as far as the server said how long it is. */
+/** Returns the size in bytes. The size is checked against Content-Length, if the server sent one. */
 export async function download(url: string, path: string, options: DownloadOptions): Promise<number> {
   const partial = { path, validatorPath: `${path}.validator` };
   const most = options.attempts ?? 5;
@@ -48,7 +48,7 @@ export async function download(url: string, path: string, options: DownloadOptio
   }
 }
 
-/** Forgets what was begun. */
+/** Deletes a partial download and its validator. */
 export async function discardPartial(path: string): Promise<void> {
   await rm(path, { force: true });
   await rm(`${path}.validator`, { force: true });
@@ -89,7 +89,7 @@ async function receive(response: Response, reception: Reception, options: Downlo
   const isContinued = response.status === 206 && rangeStart(response) === begun;
   if (response.status === 416 || (response.status === 206 && !isContinued)) {
     await discardPartial(partial.path);
-    throw new IchorError('unreachable', `${url}: the server has another file now than the one that was begun`);
+    throw new IchorError('unreachable', `${url}: the file changed on the server since the download began`);
   }
   if (response.status !== 200 && !isContinued) throw await answerError(response, url);
   const start = isContinued ? begun : 0;
@@ -139,12 +139,12 @@ async function append(response: Response, { partial, start, watch, meter, stallM
   }
 }
 
-/** A full disk here is no fault of the network, and trying again does not help. */
+/** A local write failure, such as a full disk, is not a network error and is not retried. */
 function unwritten(path: string, reason: unknown): IchorError {
   const isFull = reason instanceof Error && 'code' in reason && (reason.code === 'ENOSPC' || reason.code === 'EDQUOT');
   return new IchorError('failed', `${path} cannot be written: ${isFull ? 'the disk is full' : messageOf(reason)}`, {
     cause: reason,
-    hint: `${isFull ? 'Make room there, or name' : 'Name'} another folder for the cache with XDG_CACHE_HOME. What has come is kept, and continued by the next run.`,
+    hint: `${isFull ? 'Make room there, or name' : 'Name'} another folder for the cache with XDG_CACHE_HOME. The next run resumes the partial download.`,
   });
 }
 
@@ -192,7 +192,7 @@ async function continuation(
   return validator === '' || size === 0 ? undefined : { size, validator };
 }
 
-/** A strong ETag, else the date: what If-Range takes (RFC 9110 §13.1.5). */
+/** Stores the If-Range validator: a strong ETag, or else the date (RFC 9110 §13.1.5). */
 async function rememberValidator(response: Response, partial: Partial): Promise<void> {
   const etag = response.headers.get('etag');
   const validator = etag !== null && !etag.startsWith('W/') ? etag : response.headers.get('last-modified');
@@ -206,7 +206,7 @@ function rangeStart(response: Response): number | undefined {
 }
 
 function totalOf(response: Response, start: number): number | undefined {
-  // A compressed transfer has another length than what arrives.
+  // With compression, Content-Length differs from the decoded size.
   if (response.headers.get('content-encoding') !== null) return undefined;
   const length = response.headers.get('content-length');
   return length === null || !/^\d+$/.test(length) ? undefined : start + Number(length);

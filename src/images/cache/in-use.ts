@@ -1,13 +1,10 @@
-/**
- * Tells the cache which files a server gives out: they were taken from it once, and any later command that needs room would take them for the
- * least recently used.
- */
+/** Keeps touching the cached files that a server is serving. Otherwise other commands would evict them as least recently used. */
 import { utimes } from 'node:fs/promises';
 import { sleep, type Clock } from '../../base/system.ts';
 
 const AGAIN_MS = 10 * 60_000;
 
-/** Ends when the signal does. */
+/** Runs until the signal aborts. */
 export async function keepInUse(
   clock: Clock,
   files: () => Iterable<{ readonly path: string }>,
@@ -15,7 +12,7 @@ export async function keepInUse(
 ): Promise<void> {
   while (!signal.aborted) {
     const seconds = clock.now() / 1_000;
-    // One that is gone is reported to the machine that asks for it.
+    // Ignore a missing file here. It is reported when a machine requests it.
     for (const path of new Set([...files()].map((file) => file.path)))
       await utimes(path, seconds, seconds).catch(() => undefined);
     await sleep(clock, AGAIN_MS, signal).catch(() => undefined);

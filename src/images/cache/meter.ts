@@ -1,4 +1,4 @@
-/** Progress of a download: how fast, how long still. Measured over the last seconds, told a few times a second at most. */
+/** Measures download speed and remaining time over the last few seconds, and reports them at most a few times a second. */
 import { monotonic, type Clock } from '../../base/system.ts';
 
 export interface DownloadProgress {
@@ -19,7 +19,7 @@ export interface Meter {
 const WINDOW_MS = 5000;
 const INTERVAL_MS = 250;
 
-/** `startBytes` were there before and do not count for the speed. */
+/** `startBytes` were downloaded earlier and do not count towards the speed. */
 export function createMeter(
   clock: Clock,
   sizes: { readonly startBytes: number; readonly totalBytes?: number },

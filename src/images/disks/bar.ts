@@ -13,7 +13,7 @@ const EPHEMERAL = '▒';
 const VOLUMES = ['█', '▞', '▚', '▤', '▥', '▦'];
 const FREE = '·';
 
-/** Parts too small for a character of their own share the first; where the disk is too small the bar ends in `!`. */
+/** The small system partitions share the first segment. The bar ends in `!` if the disk is too small. */
 export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
   const parts = grouped(budget);
   const cells = Math.max(width, parts.length + 2);

@@ -1,6 +1,6 @@
 /**
- * What fits on a disk, to the byte: Talos' own partitions, EPHEMERAL and the volumes, in the order in which Talos makes them
- * (volumes that do not grow first, then the smaller maximum, then the name).
+ * Computes a disk's layout to the byte: system partitions, EPHEMERAL, then volumes in Talos' creation order (non-growing first, then by
+ * smaller maximum, then by name).
  */
 import { bothUnits } from '../../base/byte-size.ts';
 import {
@@ -24,9 +24,9 @@ export interface BudgetRequest {
 
 export interface VolumeSize {
   readonly minSizeBytes?: bigint | undefined;
-  /** Without one it takes what is free. */
+  /** Without a maximum, the volume takes all free space. */
   readonly maxSizeBytes?: bigint | undefined;
-  /** `60%`, `-100GiB`: of what is free when the volume is made. */
+  /** `60%` or `-100GiB`, relative to the free space when the volume is created. */
   readonly relativeMaxSize?: string | undefined;
   readonly grow?: boolean | undefined;
 }
@@ -40,9 +40,9 @@ export interface BudgetPartition {
   /** `EFI`, `EPHEMERAL`, `u-data`. */
   readonly label: string;
   readonly kind: 'system' | 'ephemeral' | 'volume';
-  /** The size that it gets. */
+  /** The allocated size. */
   readonly sizeBytes: bigint;
-  /** The smallest size that it needs; more than `sizeBytes` where it does not fit. */
+  /** The required size. Exceeds `sizeBytes` if the partition does not fit. */
   readonly neededBytes: bigint;
 }
 
@@ -126,7 +126,7 @@ function systemWants({ system }: BudgetRequest): readonly Want[] {
   ];
 }
 
-/** Talos gives a volume less than its maximum without a word when less is free, so the maximum is what is needed. */
+/** Counts the maximum as required, because Talos silently creates a smaller volume if space is short. */
 function volumeWant({ name, minSizeBytes, maxSizeBytes, relativeMaxSize }: BudgetVolume): Want {
   return {
     label: `u-${name}`,
@@ -179,7 +179,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     if (smallest >= XFS_MIN_BYTES) continue;
     findings.push({
       ...byRule('volume-below-xfs'),
-      message: `${name} may become as small as ${bothUnits(smallest)}; below ${bothUnits(XFS_MIN_BYTES)} XFS is made in a way that its makers do not support`,
+      message: `${name} may become as small as ${bothUnits(smallest)}; below ${bothUnits(XFS_MIN_BYTES)} XFS is created with an unsupported option`,
       hint: 'Give it a minSize.',
     });
   }

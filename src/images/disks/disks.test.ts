@@ -82,7 +82,7 @@ test.each([
   ['disk.size > 100 * GiB', 'a signed number against an unsigned one'],
   ['disk.transprot == "nvme"', 'a field that does not exist'],
   ['disk.rotational || disk.nosuch == 1', 'also behind an || that another evaluator would pass over'],
-  ['disk.model', 'no true or false'],
+  ['disk.model', 'does not evaluate to true or false'],
   ['disk.serial ==', 'broken text'],
   ['volume.name == "xfs"', 'another environment'],
   ['', 'nothing'],

@@ -15,7 +15,7 @@ export interface ExpressionScope {
   readonly isSystemDisk: boolean | undefined;
 }
 
-/** Throws `invalid-input` for an expression that Talos would refuse or that cannot be judged here. */
+/** Throws `invalid-input` if Talos would reject the expression or Ichor cannot evaluate it. */
 export function evaluateDiskExpression(expression: string, scope: ExpressionScope): boolean {
   const parsed = parsedExpression(expression);
   const bindings = bindingsOf(scope);
@@ -46,8 +46,8 @@ function parsedExpression(expression: string): Parsed {
 }
 
 /**
- * Takes the logical operators apart by itself, because CEL's `||` and `&&` pass over an error on one side, and Talos, which checks types
- * first, would refuse the whole expression.
+ * Evaluates both sides of logical operators here. CEL's `||` and `&&` can ignore an error on one side, but Talos type-checks first and would
+ * reject the expression.
  */
 function judge(expr: Expr, judging: Judging): boolean {
   const call = expr.exprKind.case === 'callExpr' ? expr.exprKind.value : undefined;
@@ -72,7 +72,7 @@ const ENVIRONMENT = celEnv({ funcs: [...strings, GLOB] });
 function evaluate(expr: Expr, { expression, bindings }: Judging): boolean {
   const result = run(expr, bindings);
   if (isCelError(result)) throw refused(expression, result.message);
-  if (typeof result !== 'boolean') throw refused(expression, 'gives no true or false');
+  if (typeof result !== 'boolean') throw refused(expression, 'does not evaluate to true or false');
   return result;
 }
 

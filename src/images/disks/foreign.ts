@@ -11,13 +11,13 @@ export interface ForeignContent {
 }
 
 export interface DiskOwnership {
-  /** Whether Talos of this very cluster is known to be on the disk: its own partitions are then not foreign. */
+  /** True if the disk is known to hold this cluster's Talos, whose partitions are then not foreign. */
   readonly isOwn: boolean;
   /** Partition labels of volumes that this cluster declares: `u-data`. */
   readonly ownLabels?: readonly string[];
 }
 
-/** Empty: nothing that could be lost. `volumes` may be those of the whole machine; only the disk's are looked at. */
+/** Lists the foreign data on a disk. `volumes` may include other disks, which are ignored. */
 export function foreignContent(
   devPath: string,
   volumes: readonly DiscoveredVolume[],

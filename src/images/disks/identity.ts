@@ -9,7 +9,7 @@ import { diskPathExpression } from '../../talos/disk-path.ts';
 /** A value for `install.disk` or a volume's `disk`. A string is a link under /dev/disk. */
 export type DiskIdentity = string | { readonly serial: string } | { readonly wwid: string };
 
-/** Prefers what moves with the disk to its port. Undefined if nothing tells it from the other `disks` of its machine. */
+/** Prefers identifiers of the disk itself over its port. Undefined if nothing distinguishes it from the machine's other `disks`. */
 export function diskIdentity(disk: DiskFacts, disks: readonly DiskFacts[]): DiskIdentity | undefined {
   const others = disks.filter(({ devPath }) => devPath !== disk.devPath);
   const { serial = '', wwid = '', transport = '' } = disk;

@@ -20,7 +20,7 @@ export interface InstallDiskUse {
 
 /** From operators: a 32 GB worker evicted an image while it was pulled, one of 64 GiB with Longhorn on it lost all its replicas to DiskPressure. */
 const COMFORTABLE = { controlPlane: 20n * GIB, workloads: 48n * GIB, storage: 100n * GIB } as const;
-/** Of a comfortable disk, what is not EPHEMERAL's. */
+/** The part of a recommended disk size that EPHEMERAL does not get. */
 const SYSTEM_BYTES = 3n * GIB;
 
 export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFinding[] {
@@ -68,7 +68,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
   return [
     {
       ...byRule('install-disk-tight'),
-      message: `${describeDisk(disk)} is tight for a node with storage: unused images are cleared only where DiskPressure begins as well, and under DiskPressure Longhorn uses none of the node’s disks`,
+      message: `${describeDisk(disk)} is tight for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
       hint: `Take ${bothUnits(COMFORTABLE.storage)} or more, or let the kubelet clear them in time: ${thresholds.join(', ')}.`,
     },
   ];

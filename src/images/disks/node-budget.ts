@@ -1,4 +1,4 @@
-/** The budgets of a node's disks: by the sizes that the spec declares, or by the disks that the node has. */
+/** The budgets of a node's disks, from either declared or observed disk sizes. */
 import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { featuresOf } from '../../spec/node-features.ts';
@@ -14,12 +14,12 @@ export interface NodeDiskBudget {
   readonly budget: DiskBudget;
 }
 
-/** Volumes that are placed on a disk; the others bring their own, or belong to Talos. */
+/** The volume kinds that need a new partition. The others already exist or belong to Talos. */
 const PLACED: readonly Volume['kind'][] = ['user', 'raw', 'swap'];
 
 /**
- * Of every disk on which the spec wants a volume, and of the system disk when there are any. A selector that takes no disk, several, or
- * one that cannot be judged here counts nowhere: other rules speak of it. `systemDisk`: null while Talos runs from memory.
+ * Budgets for the system disk and each disk with a declared volume; none if the node has no volumes. Skips selectors that do not resolve to
+ * exactly one disk, which other rules report. `systemDisk` is null while Talos runs from memory.
  */
 export function observedBudgets(
   node: NodeSpec,
@@ -44,7 +44,7 @@ export function observedBudgets(
   });
 }
 
-/** Of the one disk of a VM whose size the spec says; undefined when it says none, or several disks. */
+/** The budget of a VM's only disk. Undefined if the spec gives no size, no volumes, or several disks. */
 export function declaredBudget(node: NodeSpec): DiskBudget | undefined {
   const { diskBytes: sizeBytes, hasMoreDisks = false } = node.proxmox ?? {};
   const volumes = partitionsOf(node).filter(({ disk }) => !/!\s*system_disk/.test(disk.match ?? ''));
@@ -52,7 +52,7 @@ export function declaredBudget(node: NodeSpec): DiskBudget | undefined {
   return planDiskBudget(requestOf(node, { sizeBytes, volumes, isSystem: true }));
 }
 
-/** Volumes that do not fit on the disks that the spec declares, each reported at its place. */
+/** Reports volumes that do not fit on the declared disks, with their location in the cluster file. */
 export function budgetFindings(cluster: Cluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const where =
@@ -68,7 +68,7 @@ export function budgetFindings(cluster: Cluster): readonly Finding[] {
   });
 }
 
-/** Whether the disk of a VM to be made is large enough for its role. */
+/** Checks that each VM's declared disk is large enough for its role. */
 export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const { diskBytes: sizeBytes } = node.proxmox ?? {};
@@ -117,7 +117,7 @@ function requestOf(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): B
   return { diskSizeBytes: sizeBytes, volumes, ...(isSystem && { system }) };
 }
 
-/** The difference is two mebibytes of partitions; what Proxmox makes without a word is a BIOS machine, and Ichor a UEFI one. */
+/** Proxmox creates BIOS machines by default, and Ichor creates UEFI ones. The layouts differ by 2 MiB. */
 function layoutOf({ proxmox }: NodeSpec): BootLayout {
   if (proxmox === undefined) return 'sd-boot';
   return (proxmox.bios ?? (proxmox.api === undefined ? 'seabios' : 'ovmf')) === 'ovmf' ? 'sd-boot' : 'grub';

@@ -1,4 +1,4 @@
-/** Finds the disk of a machine that a selector takes, before anything is written to it. */
+/** Resolves a disk selector against a machine's disks, before anything is written. */
 import { IchorError } from '../../base/errors.ts';
 import type { DiskSelector } from '../../spec/model.ts';
 import { parseSize } from '../../spec/size.ts';
@@ -10,9 +10,9 @@ import { describeChoices } from './identity.ts';
 export type ResolvedDisk =
   | { readonly kind: 'one'; readonly disk: DiskFacts }
   | { readonly kind: 'none'; readonly why: string }
-  /** Talos takes the first, and which that is may change between boots. */
+  /** Talos uses the first match, which may change between boots. */
   | { readonly kind: 'many'; readonly disks: readonly DiskFacts[] }
-  /** It cannot be judged with certainty here. */
+  /** Ichor cannot evaluate the selector reliably. */
   | { readonly kind: 'unknown'; readonly why: string };
 
 export interface SelectorSurroundings {
@@ -48,7 +48,7 @@ export function resolveDiskSelector(selector: DiskSelector | string, surrounding
 
 /** As Talos reads `machine.install.diskSelector` (machinery `InstallConfig.DiskMatchExpression`): all fields must match, texts are patterns. */
 function matchesFields(selector: DiskSelector, disk: DiskFacts): boolean {
-  // Without a transport it might be a device mapper target.
+  // A disk without a transport might be a device mapper target.
   if (selector.match === undefined && (disk.transport ?? '') === '') return false;
   if (selector.name !== undefined && ![disk.devPath, ...(disk.symlinks ?? [])].includes(selector.name)) return false;
   if (selector.type !== undefined && !isOfType(selector.type, disk)) return false;
@@ -107,7 +107,7 @@ function describeSelector(selector: DiskSelector | string): string {
     .join(' and ');
 }
 
-/** As a sentence for people, before anything is written. */
+/** Describes the result for the user. */
 export function describeResolvedDisk(resolved: ResolvedDisk): string {
   switch (resolved.kind) {
     case 'one':

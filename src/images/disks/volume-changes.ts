@@ -1,6 +1,6 @@
 /**
- * The changes from the volumes that a node has to the wanted ones. Talos makes a volume once: it grows it into free space behind it, and
- * never shrinks, moves, encrypts or reformats one.
+ * Plans the changes from a node's current volumes to the wanted ones. Talos can grow a volume into the free space after it, but never shrinks,
+ * moves, encrypts or reformats an existing one.
  */
 import { bothUnits } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -34,9 +34,9 @@ export interface VolumeOwner {
 
 export type VolumeChange =
   | { readonly kind: 'create'; readonly id: string; readonly text: string }
-  /** At the next boot, without loss. */
+  /** The volume grows at the next boot and keeps its data. */
   | { readonly kind: 'grow'; readonly id: string; readonly text: string }
-  /** Data on the volume is lost: needs its name as confirmation. */
+  /** The volume's data is lost, so the user must confirm with its name. */
   | {
       readonly kind: 'destroys';
       readonly id: string;
@@ -47,7 +47,7 @@ export type VolumeChange =
   /** No longer wanted: its document is removed, and its data stays on the disk until it is wiped by name. */
   | { readonly kind: 'leave'; readonly id: string; readonly text: string };
 
-/** In the order of `wanted`, then what is left over. Volumes that are as wanted do not appear. */
+/** Lists changes in the order of `wanted`, then volumes that are no longer declared. Unchanged volumes are omitted. */
 export function planVolumeChanges(
   present: readonly PresentVolume[],
   wanted: readonly WantedVolume[],
@@ -102,7 +102,7 @@ function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): Vo
   };
 }
 
-/** A tenth of a percent, for alignment and for sizes relative to a disk. */
+/** Allows a tolerance of 0.1 % for alignment and relative sizes. */
 function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
   return sizeBytes > limit + limit / 1000n;
 }
@@ -130,7 +130,7 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
   return `it has ${bothUnits(sizeBytes)} and is to have ${bothUnits(min)} at least, and ${grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`;
 }
 
-/** The steps to do it by hand, with `NODE` and `PARTITION` to be filled in; where `ichor` does it itself, it takes the same steps. */
+/** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */
 export function remakeProcedure(id: string, node: VolumeOwner): readonly string[] {
   if (id !== 'EPHEMERAL')
     return [
@@ -147,16 +147,15 @@ export function remakeProcedure(id: string, node: VolumeOwner): readonly string[
   ];
 }
 
-/** The same for one that stays as large as it is: a reset of its label does for EPHEMERAL on every version. */
+/** Manual steps to wipe a volume without resizing it. For EPHEMERAL, a reset by label is enough on every version. */
 export function wipeProcedure(id: string, node: VolumeOwner): readonly string[] {
   if (id !== 'EPHEMERAL') return remakeProcedure(id, node);
-  // As if a reset dropped the partition: that only matters when the size changes.
+  // Always use the 1.12 procedure: whether a reset drops the partition only matters for resizing.
   return remakeProcedure(id, { ...node, talos: 'v1.12.0' }).filter((line) => !line.includes('edit machineconfig'));
 }
 
 function leave({ role, talos }: VolumeOwner): readonly string[] {
-  const seeToQuorum =
-    role === 'controlplane' ? ['see that a majority of etcd remains without this node, which leaves it'] : [];
+  const seeToQuorum = role === 'controlplane' ? ['check that etcd keeps its quorum when this node leaves'] : [];
   // A graceful reset drains the node and leaves etcd by itself.
   if (resetDropsPartitions(talos)) return seeToQuorum;
   return ['drain the node', ...seeToQuorum, ...(role === 'controlplane' ? ['talosctl -n NODE etcd leave'] : [])];
@@ -169,7 +168,7 @@ function resetEphemeral({ isAlone = false }: VolumeOwner): readonly string[] {
   ];
 }
 
-/** Before 1.12 a wiped partition stays as large as it is: it has to be dropped, which needs a system that does not use it. */
+/** Before 1.12 a wiped partition keeps its size. It must be dropped in maintenance mode, while it is unused. */
 function dropFromMaintenance({ isAlone = false }: VolumeOwner): readonly string[] {
   return [
     'talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe STATE --system-labels-to-wipe EPHEMERAL',

@@ -6,13 +6,13 @@ import { configValues } from '../../talos/config-values.ts';
 export interface DeclaredVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
-  /** As a difference of configs names it: `UserVolumeConfig/data`. */
+  /** The document's name in a config diff: `UserVolumeConfig/data`. */
   readonly document: string;
   readonly kind: 'user' | 'raw' | 'swap' | 'existing' | 'system';
   readonly type: 'partition' | 'disk' | 'directory';
   /** CEL that chooses the disk; absent for EPHEMERAL on the system disk, and for volumes that need no disk. */
   readonly match?: string;
-  /** Absent where the document gives none, or one that depends on the disk (`80%`, `-10GiB`). */
+  /** Absent if the size is unset or relative (`80%`, `-10GiB`). */
   readonly minSizeBytes?: bigint;
   readonly maxSizeBytes?: bigint;
   readonly grow: boolean;
@@ -25,7 +25,7 @@ export function isVolumeDocument(document: string): boolean {
   return /^(?:User|Raw|Swap|Existing|External)?VolumeConfig(?:\/|$)/.test(document);
 }
 
-/** In the order of the documents. Of the system volumes only EPHEMERAL: the others have no limits that a disk could break. */
+/** Returns volumes in document order. EPHEMERAL is the only system volume included, because the others have no size limits to check. */
 export function declaredVolumes(config: string): readonly DeclaredVolume[] {
   if (!/^kind:\s*\w*VolumeConfig\s*$/m.test(config)) return [];
   return (configValues(config) ?? []).flatMap((value) => (isRecord(value) ? volumeOf(value) : []));

@@ -14,7 +14,7 @@ export interface FactoryClientOptions {
   readonly base: string;
   readonly fetch: Fetch;
   readonly clock: Clock;
-  /** For one answer; 30 seconds by default. Downloads have their own. */
+  /** Timeout per request, except downloads. Default: 30 seconds. */
   readonly timeoutMs?: number;
 }
 
@@ -79,7 +79,7 @@ async function find(call: Call, schematic: Schematic | string, signal?: AbortSig
   return undefined;
 }
 
-/** An installer for two architectures, with all its extensions. */
+/** Time to build an installer for two architectures, with all its extensions. */
 const BUILD_MS = 15 * 60_000;
 const INDEX = 'application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json';
 
@@ -88,7 +88,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
   const deadline = withDeadline(options.clock, BUILD_MS, signal);
   try {
-    // Not followed: the factory sends to its registry only when the image is there.
+    // No need to follow the redirect: the factory only redirects to its registry once the image exists.
     const response = await options.fetch(url, {
       headers: { accept: INDEX },
       redirect: 'manual',
@@ -146,7 +146,7 @@ function parse<T>(schema: z.ZodType<T>, text: string, what: string): T {
   } catch (reason) {
     throw new IchorError(
       'failed',
-      `${what}: the answer is none of an Image Factory (${messageOf(reason).slice(0, 120)})`,
+      `${what}: the response is not from an Image Factory (${messageOf(reason).slice(0, 120)})`,
       { cause: reason, hint: 'Check the address: something else answers there.' },
     );
   }

@@ -1,4 +1,4 @@
-/** Refuses an image whose factory would put another build of a pinned extension into it. */
+/** Rejects an image if the factory's build of an extension differs from the pinned digest. */
 import { IchorError } from '../../base/errors.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
@@ -7,7 +7,7 @@ import type { ImageFactory } from './port.ts';
 export interface PinnedImage {
   readonly node: string;
   readonly talos: string;
-  /** By short name. */
+  /** Keyed by short extension name. */
   readonly digests: Readonly<Record<string, string>>;
 }
 

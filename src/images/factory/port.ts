@@ -1,18 +1,18 @@
-/** The requests of Ichor to an Image Factory, besides those for files. */
+/** The Image Factory API that Ichor uses, apart from file downloads. */
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 
 export interface ImageFactory {
-  /** Without slash at the end. */
+  /** The base URL, without a trailing slash. */
   readonly base: string;
-  /** The one of its two ids by which the factory knows the schematic; undefined when it was never submitted. */
+  /** Returns the id (current or legacy) under which the factory knows the schematic, or undefined if it was never submitted. */
   find(schematic: Schematic | string, signal?: AbortSignal): Promise<string | undefined>;
   /** Makes sure that the factory knows the schematic; posts it only when it does not. Refusals are `invalid-input`. */
   submit(schematic: Schematic | string, signal?: AbortSignal): Promise<SubmittedSchematic>;
   /** Canonical text; undefined when the factory does not know the id. */
   read(id: string, signal?: AbortSignal): Promise<string | undefined>;
   /**
-   * Resolves when the factory can give this installer, `factory.talos.dev/metal-installer/ID:v1.13.9`; it may have to build it first. What
-   * it does not have is `not-found`, what it refuses to build `invalid-input`.
+   * Waits until the factory has built an installer such as `factory.talos.dev/metal-installer/ID:v1.13.9`. Throws `not-found` if it is
+   * unknown, and `invalid-input` if the factory refuses to build it.
    */
   buildInstaller(reference: string, signal?: AbortSignal): Promise<void>;
   /** Talos versions with `v`, pre-releases among them, in the factory's order. */
@@ -22,7 +22,7 @@ export interface ImageFactory {
 }
 
 export interface SubmittedSchematic {
-  /** By which this factory calls it; one of the two that were computed. */
+  /** The id that this factory uses: the current or the legacy one. */
   readonly id: string;
   readonly wasKnown: boolean;
 }

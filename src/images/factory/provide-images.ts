@@ -1,6 +1,6 @@
 /**
- * Has the factories ready for machines that are to pull from them: every schematic submitted, every installer built. Until then no
- * machine can install or upgrade to an image with an extension.
+ * Submits schematics and has installers built before machines pull them. Machines cannot install or upgrade to an image with extensions until
+ * this is done.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
@@ -13,21 +13,21 @@ import { groupBy } from '../../base/node-names.ts';
 
 export interface ImageWish {
   readonly node: string;
-  /** Address of its factory. */
+  /** The factory's URL. */
   readonly factory: string;
   readonly image: ImagePlan;
   /** False for an image that is only booted. */
   readonly installs: boolean;
-  /** Of its pinned extensions, by short name. */
+  /** Digests of pinned extensions, by short name. */
   readonly digests?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface ProvideParts {
   open(factory: string): ImageFactory;
-  /** Asked before something that the owner may want to keep back goes to a public factory; rejects when it may not. */
+  /** Asks for consent before private data is sent to a public factory. Rejects if consent is refused. */
   publish(publication: Publication): Promise<void>;
   readonly report: (text: string) => void;
-  /** Advice when the factory does not answer here but may answer the machines; absent: only an answer helps. */
+  /** Builds the hint for a factory that only the machines may be able to reach. If absent, an unreachable factory is always an error. */
   readonly elsewhere?: ((nodes: readonly string[], factory: string) => string) | undefined;
 }
 
@@ -42,7 +42,7 @@ interface Group extends Omit<ImageWish, 'node'> {
   readonly nodes: readonly string[];
 }
 
-/** Installers that are built at once. */
+/** The number of installers built in parallel. */
 const PARALLEL = 4;
 
 export async function provideImages(
@@ -82,7 +82,7 @@ export function publicationsOf(wanted: readonly ImageWish[]): readonly { host: s
   }));
 }
 
-/** A custom installer that the spec names was built elsewhere, so nothing is asked about it. */
+/** Groups the nodes by image. Skips custom installers, which the factory does not build. */
 function groupsOf(wanted: readonly ImageWish[]): readonly Group[] {
   const groups = new Map<string, Group>();
   for (const { node, ...wish } of wanted) {
@@ -184,7 +184,7 @@ async function build(
   }
 }
 
-/** A factory that is silent here may still answer the machines: what it surely knows needs nothing of us. */
+/** Handles an unreachable factory. The machines may still reach it, so this only warns if no schematic needs submitting. */
 function judgeSilence({ elsewhere, report }: ProvideParts, groups: readonly Group[], reason: IchorError): void {
   if (elsewhere === undefined) throw reason;
   const [{ factory } = { factory: '' }] = groups;
@@ -210,7 +210,7 @@ function judgeSilence({ elsewhere, report }: ProvideParts, groups: readonly Grou
   );
 }
 
-/** The public factory has had the schematic without anything in it since its first day. */
+/** The public factory always knows the empty schematic. */
 function isEverywhere({ schematicId }: ImagePlan, factory: string): boolean {
   return schematicId === VANILLA_SCHEMATIC_ID && isPublicFactory(factory);
 }

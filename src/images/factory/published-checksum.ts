@@ -12,7 +12,7 @@ export async function readPublishedChecksum(
   const response = await request(fetch, `${url}.sha256`, signal === undefined ? {} : { signal });
   if (response.ok) {
     const list = await response.text();
-    // Some servers answer every request with a web page; that this is no image is reported when the image itself is fetched.
+    // Some servers answer every request with a web page. The image download reports that problem.
     return LINE.test(list) ? checksumFor(list, new URL(url).pathname.split('/').at(-1) ?? '') : undefined;
   }
   if (!PUBLISHES_NONE.has(response.status)) throw await answerError(response, `the checksum of ${url}`);
@@ -21,14 +21,14 @@ export async function readPublishedChecksum(
 }
 
 const LINE = /^[0-9a-fA-F]{64} /m;
-/** 400 and 404 from factories and mirrors that do not know the ending. */
+/** Factories and mirrors that do not know the `.sha256` suffix answer 400 or 404. */
 const PUBLISHES_NONE: ReadonlySet<number> = new Set([400, 402, 404]);
 
 const CHECK_MS = 5_000;
 
 /**
- * Whether a file of the cache is what the factory publishes now: it may have been kept before there was a checksum to compare, or the factory
- * may have built another since. `unknown` where it publishes none, or is not reached: a boot server also runs without the internet.
+ * Compares a cached file with the published checksum, which may be newer than the file or belong to a rebuild. Returns `unknown` if there is
+ * no checksum or the factory is unreachable, because a boot server must work offline.
  */
 export async function comparePublished(
   fetch: Fetch,

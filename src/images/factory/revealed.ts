@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { isRemoval } from '../../catalog/kernel-args/kernel-args.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 
-/** One sentence part each, `the kernel argument ip (an address)`; no value is in it. Empty: nothing that has to be kept back. */
+/** Describes each private item without its value, such as `the kernel argument ip (an address)`. Empty if the schematic reveals nothing. */
 export function revealedBy({ customization = {} }: Schematic): readonly string[] {
   const { extraKernelArgs = [], meta = [], embeddedMachineConfiguration } = customization;
   return [

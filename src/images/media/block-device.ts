@@ -1,4 +1,4 @@
-/** The block devices of the operator's own machine, as `lsblk` tells them; and which of them an image may be written to. */
+/** Lists the local block devices with `lsblk`, and decides which are safe to write an image to. */
 import * as z from 'zod';
 import { bothUnits } from '../../base/byte-size.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -107,13 +107,13 @@ function deviceOf(found: Row): BlockDevice {
 
 export interface MediaRules {
   readonly imageBytes: number;
-  /** Above this it is more likely a disk with somebody's data than a stick; 256 GiB by default. */
+  /** Larger devices are refused, since they are probably data disks. Default: 256 GiB. */
   readonly largestBytes?: number;
   /** Tests use loop devices in place of sticks. */
   readonly allowsLoop?: boolean;
 }
 
-/** Why the image may not be written there; empty when it may. */
+/** The reasons not to write to the device. Empty if writing is safe. */
 export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly string[] {
   const reasons: string[] = [];
   const isLoop = device.type === 'loop' && rules.allowsLoop === true;

@@ -208,7 +208,7 @@ test('a stick that gives other bytes back is found out', async () => {
     return run(command);
   };
   await expect(writeMedia({ run: broken, clock }, { imagePath, device: stick, confirmation: target })).rejects.toThrow(
-    /gives back other bytes than were written/,
+    /returned data that differs from what was written/,
   );
 });
 

@@ -1,7 +1,4 @@
-/**
- * Writes an image to a stick and reads it back. The device is judged again immediately before it is opened, opened so that the
- * kernel refuses it while anything uses it, and compared byte for byte by hash afterwards.
- */
+/** Writes an image to a USB stick. The device is checked again just before writing, opened exclusively, and read back to compare hashes. */
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
@@ -16,7 +13,7 @@ import type { BlockDevice, MediaRules, RunProgram } from './block-device.ts';
 
 export interface WriteMediaRequest {
   readonly imagePath: string;
-  /** As it was shown to the person. */
+  /** The device as it was shown to the user. */
   readonly device: BlockDevice;
   /** The text that the person typed: must be the device's name or path. */
   readonly confirmation: string;
@@ -28,9 +25,9 @@ export interface WriteMediaRequest {
 export interface WrittenMedia {
   readonly device: string;
   readonly sizeBytes: number;
-  /** Of what was read back, which equals that of the image. */
+  /** The hash of the data read back, which equals the image's hash. */
   readonly sha256: string;
-  /** False: the kernel's buffers could not be dropped, so the reading back may not have reached the stick. */
+  /** False if the kernel's buffers could not be dropped, so verification may have read from memory. */
   readonly wasReadFromDevice: boolean;
 }
 
@@ -51,7 +48,7 @@ export async function writeMedia(world: MediaWorld, request: WriteMediaRequest):
   const wasReadFromDevice = await dropBuffers(world.run, device.path);
   const read = await hashDevice(world, request, size);
   if (read !== written) {
-    throw new IchorError('failed', `${device.path} gives back other bytes than were written`, {
+    throw new IchorError('failed', `${device.path} returned data that differs from what was written`, {
       hint: 'The stick is broken, or smaller than it says: use another one.',
     });
   }
@@ -65,7 +62,7 @@ async function checkImage(path: string): Promise<void> {
     /\.(?:xz|zst|gz|zip)$/.test(path) || /^(?:fd377a585a00|28b52ffd|1f8b)/.test(head.toString('hex'));
   if (isCompressed)
     throw new IchorError('invalid-input', `${path} is compressed`, { hint: 'Unpack it first, or write the ISO.' });
-  // Hypervisors unpack these; firmware finds nothing to boot on a stick with them.
+  // These formats are for hypervisors. Firmware cannot boot them from a stick.
   if (head.toString('latin1', 0, 4) === 'QFI\xFB' || head.toString('latin1', 257, 262) === 'ustar')
     throw new IchorError('invalid-input', `${path} is an image for virtual machines (QCOW2 or OVA)`, {
       hint: 'A stick takes an ISO or a raw disk image.',
@@ -206,7 +203,7 @@ async function openDevice(path: string, flags: number): Promise<FileHandle> {
   }
 }
 
-/** So that the reading back comes from the stick and not from memory. */
+/** Flushes the kernel's buffers, so that verification reads from the stick. */
 async function dropBuffers(run: RunProgram, path: string): Promise<boolean> {
   try {
     await run('blockdev', ['--flushbufs', path]);

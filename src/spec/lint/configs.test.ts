@@ -17,7 +17,7 @@ describe('arguments of Kubernetes', () => {
       '{$patch: delete}',
     ],
     ['machine: { kubelet: { extraConfig: { maxpods: 200 } } }', 'it has `maxPods`'],
-    ['machine: { kubelet: { extraConfig: { maxPods: "200" } } }', 'it is a number, and this is "200"'],
+    ['machine: { kubelet: { extraConfig: { maxPods: "200" } } }', 'the value must be a number, but is "200"'],
     ['machine: { kubelet: { extraConfig: { systemReserved: { cpu: 1 } } } }', 'it is a map of texts'],
     ['machine: { kubelet: { extraConfig: { shutdownGracePeriod: 60 } } }', 'a duration such as 30s'],
     ['machine: { kubelet: { extraConfig: { defaultPodSysctls: { a: b } } } }', 'from 1.14 on'],

@@ -1,4 +1,4 @@
-/** The storage service: the disks that every version lists in maintenance, and wiping one. */
+/** The storage service: listing disks (available in maintenance mode on every version) and wiping them. */
 import { BlockDeviceWipeDescriptor_Method, Disk_DiskType, StorageService } from '../../gen/proto/storage/storage_pb.ts';
 import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';

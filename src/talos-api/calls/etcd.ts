@@ -140,7 +140,7 @@ function upkeepCalls(
   };
 }
 
-/** Messages of at most 32 KiB, for any chunks of the source: a node refuses messages over 32 MiB. */
+/** Splits the data into messages of at most 32 KiB. A node rejects messages over 32 MiB. */
 async function* dataMessages(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<{ bytes: Uint8Array }, void, undefined> {

@@ -1,4 +1,4 @@
-/** Events of the node: the payload's type URL begins with `talos/runtime/`, so it is found by its last word. */
+/** Decodes node events. Type URLs begin with `talos/runtime/`, so the decoder is chosen by the last name segment. */
 import { fromBinary } from '@bufbuild/protobuf';
 import { Code } from '../../gen/proto/common/common_pb.ts';
 import {
@@ -21,7 +21,7 @@ import type { EventPayload, NodeEvent, SequenceError } from '../port-node.ts';
 import { serviceHealth } from './services.ts';
 
 export function decodeNodeEvent(event: Event): NodeEvent {
-  // The hello has an empty Any, not none.
+  // The hello event has an empty Any rather than a missing one.
   const data = event.data?.typeUrl === '' ? undefined : event.data;
   const payload: EventPayload = data === undefined ? { kind: 'hello' } : decodePayload(data.typeUrl, data.value);
   return { id: event.id, actorId: event.actorId, payload };

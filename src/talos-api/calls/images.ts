@@ -58,7 +58,7 @@ interface Pull {
   readonly store: ImageStore;
 }
 
-/** Progress first, the name last; only the name when the image is there already. */
+/** The stream sends progress, then the image name. If the image is already present, it sends only the name. */
 async function pull(caller: Caller, { image, store }: Pull, options: CallOptions | undefined): Promise<PulledImage> {
   const call = `ImageService.Pull of ${image}`;
   const messages = caller.stream({

@@ -1,4 +1,4 @@
-/** The node itself: configuration, META, files, figures and streams. Sequences are in sequences.ts, events in events.ts. */
+/** General node calls: configuration, META, files, system information and streams. Sequences are in sequences.ts, events in events.ts. */
 import { durationFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
 import { ClusterService } from '../../gen/proto/cluster/cluster_pb.ts';
 import { ApplyConfigurationRequest_Mode } from '../../gen/proto/machine/machine_pb.ts';
@@ -78,7 +78,7 @@ async function applyConfiguration(
     data: new TextEncoder().encode(request.config),
     mode: APPLY_MODES[request.mode],
     dryRun: request.dryRun ?? false,
-    // Present and zero means "take it back at once": absent unless given.
+    // Omit the timeout unless given, because zero means "roll back at once".
     ...(request.tryTimeoutMs === undefined ? {} : { tryModeTimeout: durationFromMs(request.tryTimeoutMs) }),
   };
   const reply = await ask(caller, {

@@ -1,6 +1,6 @@
 /**
- * How replies of the older services are shaped: a list with one element (more only for `nodes`, which is not used), which may carry
- * an error of its own (Copy on ≤1.13, elements of failed nodes). Also byte streams cut into lines.
+ * Unwraps replies of the older services: a one-element list (longer only with `nodes`, which is unused), whose element may carry an error
+ * (Copy on ≤1.13, failed nodes). Also splits byte streams into lines.
  */
 import type { Metadata } from '../../gen/proto/common/common_pb.ts';
 import type { Caller, UnaryCall } from '../caller.ts';
@@ -10,7 +10,7 @@ interface Element {
   readonly metadata?: Metadata | undefined;
 }
 
-/** A call whose reply is such a list: its one element. */
+/** Makes a unary call and returns the only element of its reply. */
 export async function ask<T extends Element>(
   caller: Caller,
   request: UnaryCall<{ readonly messages: readonly T[] }>,
@@ -18,7 +18,7 @@ export async function ask<T extends Element>(
   return only(await caller.unary(request), request.call);
 }
 
-/** An element whose metadata holds no error. */
+/** Returns the element, or throws the error in its metadata. */
 export function checked<T extends Element>(element: T, call: string): T {
   const error = element.metadata?.error ?? '';
   if (error !== '') throw new TalosApiError('failed', `${call}: ${quotable(error)}`);
@@ -45,7 +45,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
   return new Uint8Array(Buffer.concat(parts));
 }
 
-/** Messages hold at most 1024 bytes and end anywhere; a last line without newline counts. */
+/** Messages hold at most 1024 bytes and may end mid-line. A final line without a newline is yielded too. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
   const decoder = new TextDecoder();
   let rest = '';
@@ -58,7 +58,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
   if (rest !== '') yield rest;
 }
 
-/** Sizes and counts of the wire that a double holds exactly; ids stay BigInt. */
+/** Use only for sizes and counts, which a double holds exactly. Ids stay BigInt. */
 export function toNumber(value: bigint): number {
   return Number(value);
 }

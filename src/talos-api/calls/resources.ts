@@ -61,7 +61,7 @@ async function* decodedEvents(
   }
 }
 
-/** undefined for bookkeeping that says nothing about a resource. */
+/** Returns undefined for bookkeeping events. */
 export function decodeEvent(event: Event, specs: SpecReader = parseSpecYaml): ResourceEvent | undefined {
   switch (event.eventType) {
     case EventType.CREATED:

@@ -1,4 +1,4 @@
-/** Sequences that take the node through another boot: reboot, reset, shutdown, rollback, and the upgrade of ≤1.12. */
+/** Calls that reboot or stop the node: reboot, reset, shutdown, rollback, and the upgrade of Talos ≤1.12. */
 import {
   RebootRequest_Mode,
   ResetRequest_WipeMode,
@@ -87,7 +87,7 @@ async function upgrade(
   const call = `Upgrade to ${request.image}`;
   const wanted = {
     image: request.image,
-    // Not `preserve`: nothing is wiped without it since 1.8, and with it newer servers do not ask etcd (since 1.12.9, 1.13.4 and 1.14).
+    // Do not set `preserve`. It is unnecessary since 1.8, and it skips the etcd checks since 1.12.9, 1.13.4 and 1.14.
     stage: request.stage ?? false,
     force: request.force ?? false,
     rebootMode:

@@ -1,4 +1,4 @@
-/** The certificates that a node has made for its own services. Their resources hold the private keys too: only the certificates leave here. */
+/** Reads the certificates of a node's services. The resources also contain private keys, which are never returned. */
 import { parse } from 'yaml';
 import { splitCertificates } from '../../pki/inspect.ts';
 import { listAt, textAt } from '../../talos/effective/words.ts';
@@ -50,7 +50,7 @@ const OF_CONTROL_PLANES = [
 
 const PKI = '/var/lib/kubelet/pki';
 
-/** Those that it has by now: a node that is still joining has fewer. */
+/** Returns the certificates issued so far. A node that is still joining has fewer. */
 export async function readNodeCertificates(
   session: TalosNodeSession,
   isControlPlane: boolean,

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { count, defineKind, flag, text, texts, type ResourceKind } from './kind.ts';
 
-/** Empty strings where the disk or the kernel says nothing. */
+/** Fields that the disk or kernel does not report are empty strings. */
 export interface Disk {
   /** Kernel name, `nvme0n1`. */
   readonly name: string;

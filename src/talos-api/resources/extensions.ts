@@ -23,7 +23,7 @@ export const extensionKind: ResourceKind<ExtensionStatus> = defineKind({
 });
 
 export interface BootedImage {
-  /** Real extensions, the virtual `schematic` and the index of modules left out. */
+  /** Excludes the pseudo-extensions `schematic` and `modules.dep`. */
   readonly extensions: readonly ExtensionStatus[];
   /** undefined for an image that the Image Factory did not make. */
   readonly schematic: { readonly id: string; readonly yaml: string } | undefined;

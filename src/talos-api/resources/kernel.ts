@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import { defineKind, flag, text, type ResourceKind } from './kind.ts';
 
-/** Of `/proc/modules`: what is built into the kernel is not among them. */
+/** An entry of `/proc/modules`, which does not list built-in modules. */
 export interface LoadedKernelModule {
-  /** With `_` where a config may say `-`. */
+  /** The name always uses `_`, even if the config has `-`. */
   readonly name: string;
   readonly state: string;
 }
@@ -39,7 +39,7 @@ export interface PciDevice {
   readonly classId: string;
   readonly vendor: string;
   readonly product: string;
-  /** Empty without one. */
+  /** Empty if no driver is bound. */
   readonly driver: string;
 }
 

@@ -1,7 +1,4 @@
-/**
- * What a typed reader of one COSI kind consists of, and how one, all, or the changes of a kind are read. Specs come from outside:
- * each passes its schema here, once; fields that are not read may be anything.
- */
+/** Defines and reads typed COSI resource kinds. Each spec is validated against its schema once, and unused fields are ignored. */
 import * as z from 'zod';
 import { messageOf } from '../../base/errors.ts';
 import { isRecord } from '../../base/record.ts';
@@ -12,7 +9,7 @@ import { describeResource, type Resource, type ResourceMetadata } from '../resou
 export interface ResourceKind<T> {
   readonly namespace: string;
   readonly type: string;
-  /** The only id there is, where there is only one. */
+  /** The id of a singleton resource. */
   readonly id?: string;
   decode(resource: Resource): T;
 }
@@ -25,7 +22,7 @@ export function defineKind<S extends z.ZodType, T>(options: {
   map(spec: z.output<S>, metadata: ResourceMetadata): T;
 }): ResourceKind<T> {
   const { namespace, type, id, schema, map } = options;
-  // Answers with the same text share their spec, and most answers repeat.
+  // Cache validation results: most responses repeat, and equal responses share one spec object.
   const checked = new WeakMap<object, z.ZodSafeParseResult<z.output<S>>>();
   return {
     namespace,
@@ -37,13 +34,13 @@ export function defineKind<S extends z.ZodType, T>(options: {
       if (parsed.success) return map(parsed.data, metadata);
       throw new TalosApiError(
         'failed',
-        `${describeResource(metadata)} has another form than Talos 1.11–1.14 give it: ${messageOf(z.prettifyError(parsed.error))}`,
+        `${describeResource(metadata)} does not have the format of Talos 1.11–1.14: ${messageOf(z.prettifyError(parsed.error))}`,
       );
     },
   };
 }
 
-/** The resource of the kind's only id, or of the given one; undefined when it does not exist. */
+/** Reads the resource with the given id, or the kind's singleton. Undefined if it does not exist. */
 export async function readOne<T>(
   session: Pick<ResourceCalls, 'getResource'>,
   kind: ResourceKind<T>,
@@ -52,7 +49,8 @@ export async function readOne<T>(
 ): Promise<T | undefined> {
   const { namespace, type } = kind;
   const wanted = id ?? kind.id;
-  if (wanted === undefined) throw new TalosApiError('invalid-argument', `${type} has many: an id is needed`);
+  if (wanted === undefined)
+    throw new TalosApiError('invalid-argument', `${type} is not a singleton, so an id is needed`);
   const resource = await session.getResource({ namespace, type, id: wanted }, options);
   return resource === undefined ? undefined : kind.decode(resource);
 }
@@ -80,7 +78,7 @@ export async function readAll<T>(
   const resources = await session.listResources({ namespace, type }, options);
   return resources.map((resource) => kind.decode(resource));
 }
-/** Go leaves out or nulls what is empty. A number where a string belongs is text that happens to look like one. */
+/** A string field. Go omits or nulls empty values, and a string may be parsed as a number. */
 export const text: z.ZodType<string> = z
   .union([z.string(), z.number(), z.boolean()])
   .nullish()

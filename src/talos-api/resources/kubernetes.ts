@@ -1,4 +1,4 @@
-/** A node's own facts about its part in Kubernetes. */
+/** Resources about a node's Kubernetes state. */
 import * as z from 'zod';
 import { defineKind, text, type ResourceKind } from './kind.ts';
 
@@ -8,13 +8,13 @@ export interface StaticPodStatus {
   readonly phase: string;
   readonly isReady: boolean;
   /**
-   * Since when its container runs: milliseconds since the epoch, in whole seconds. The pod's own `startTime` is of no use: a kubelet keeps it when it
-   * replaces a static pod.
+   * The container's start time in epoch milliseconds, with one-second precision. The pod's `startTime` is useless, because the kubelet keeps
+   * it when it replaces a static pod.
    */
   readonly startedMs?: number;
-  /** Of its container, as the kubelet names it; absent before there is one. */
+  /** The container's image, as the kubelet reports it. Absent until the container exists. */
   readonly image?: string;
-  /** Of containers that do not run: why. */
+  /** The reasons why containers are waiting. */
   readonly waiting: readonly string[];
 }
 
@@ -65,7 +65,7 @@ function imageOf(image = ''): Pick<StaticPodStatus, 'image'> {
 export interface NodeKeySpec {
   readonly key: string;
   readonly value: string;
-  /** Of taints only. */
+  /** Set only for taints. */
   readonly effect: string;
 }
 

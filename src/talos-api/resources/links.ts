@@ -12,7 +12,7 @@ export interface Link {
   /** Empty for a physical link, else `bond`, `vlan`, `bridge`, `veth`, `dummy`, `wireguard` … */
   readonly kind: string;
   readonly hardwareAddress: string;
-  /** The factory's; differs under a bond. Empty where the link has none. */
+  /** The burned-in MAC, which can differ from `hardwareAddress` in a bond. Empty if the link has none. */
   readonly permanentAddress: string;
   readonly mtu: number;
   /** `up`, `down`, `unknown`, `lowerLayerDown` … */
@@ -24,7 +24,7 @@ export interface Link {
   readonly pciId: string;
   readonly vendor: string;
   readonly product: string;
-  /** Index of the bond or bridge above it; 0 for none. */
+  /** The index of the link's bond or bridge, or 0. */
   readonly masterIndex: number;
 }
 

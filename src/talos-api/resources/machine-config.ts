@@ -17,7 +17,7 @@ export interface MachineConfigText {
 
 export interface HeldConfigs {
   readonly active: MachineConfigText;
-  /** Absent after a boot until a config is applied: the next boot then reads what the last one has read. */
+  /** Absent until a config is applied in this boot. The stored config is then still the one that the node booted with. */
   readonly persistent?: MachineConfigText;
 }
 
@@ -39,7 +39,7 @@ export async function readActiveMachineConfig(
   return read(session, 'v1alpha1', options);
 }
 
-/** Undefined in maintenance without any config. In one call: between two, an apply could change both. */
+/** Reads both configs in one call, so that an apply cannot come in between. Undefined in maintenance mode without a config. */
 export async function readHeldConfigs(
   session: Pick<ResourceCalls, 'listResources'>,
   options?: CallOptions,
@@ -51,15 +51,15 @@ export async function readHeldConfigs(
 }
 
 /**
- * Whether the node runs a config in mode TRY: it falls back by itself, or with the next boot where another apply has ended the wait for that.
- * Without a `persistent` one, only tries can have changed the active one since the boot, and each way back counts as a change, too.
+ * True if the active config was applied in TRY mode. The node rolls back by itself, or at the next boot if another apply cancelled the timer.
+ * Without `persistent`, only tries and their rollbacks have incremented the version, so an even version means an active try.
  */
 export function isTried({ active, persistent }: HeldConfigs): boolean {
   if (persistent === undefined) return active.version % 2n === 0n;
   return active.text !== persistent.text && active.updatedMs > persistent.updatedMs;
 }
 
-/** The config for the next boot, as far as the node shows it; else the active one. */
+/** The config for the next boot. Falls back to the active config if the node reports none. */
 export async function readStoredMachineConfig(
   session: Pick<ResourceCalls, 'getResource'>,
   options?: CallOptions,

@@ -1,4 +1,4 @@
-/** MachineStatuses: where a node is in its life. `running` is said when Bootstrap is accepted, before etcd is up; `ready` then is false. */
+/** MachineStatuses: a node's lifecycle stage. The stage is `running` as soon as Bootstrap is accepted, but `ready` is false until etcd is up. */
 import * as z from 'zod';
 import type { UnmetCondition } from '../port-node.ts';
 import { defineKind, flag, text, type ResourceKind } from './kind.ts';
@@ -37,7 +37,7 @@ export const talosVersionKind: ResourceKind<TalosVersionResource> = defineKind({
   map: (spec) => spec,
 });
 
-/** 1.14 and later: there is one while a reboot is requested. */
+/** This resource exists while a reboot is pending (Talos 1.14 and later). */
 export const rebootRequestKind: ResourceKind<true> = defineKind({
   namespace: 'runtime',
   type: 'RebootRequests.runtime.talos.dev',

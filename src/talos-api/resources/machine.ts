@@ -46,10 +46,7 @@ const bootIdKind: ResourceKind<{ readonly bootID: string }> = defineKind({
   map: (spec) => spec,
 });
 
-/**
- * A new one with every boot of the kernel: the proof that a reboot happened. Before 1.14 it is read from /proc, which a node in maintenance
- * refuses: then undefined.
- */
+/** The boot id changes at every boot, so it proves a reboot. Before 1.14 it comes from /proc, so it is undefined in maintenance mode. */
 export async function readBootId(
   session: ResourceCalls & Pick<NodeCalls, 'readFile'>,
   { isSecure = true, ...options }: CallOptions & { readonly isSecure?: boolean } = {},
@@ -73,7 +70,7 @@ const startKind: ResourceKind<number> = defineKind({
   map: (_, { createdMs }) => createdMs,
 });
 
-/** When machined started, by the node's clock: its resources live in memory, and it makes this one first. */
+/** The start time of machined by the node's clock, taken from the first in-memory resource that it creates. */
 export function readStartTime(session: ResourceCalls, options?: CallOptions): Promise<number | undefined> {
   return readOne(session, startKind, undefined, options);
 }

@@ -1,4 +1,4 @@
-/** How the firmware has started the node. */
+/** The node's Secure Boot state. */
 import * as z from 'zod';
 import { defineKind, flag, type ResourceKind } from './kind.ts';
 

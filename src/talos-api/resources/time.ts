@@ -1,11 +1,11 @@
-/** How a node keeps its time. */
+/** A node's time synchronisation. */
 import * as z from 'zod';
 import { defineKind, texts, type ResourceKind } from './kind.ts';
 
 export interface TimeStatus {
-  /** It has had an answer of a time server in this boot. */
+  /** A time server has answered since the boot. */
   readonly isSynced: boolean;
-  /** The config tells it not to ask. */
+  /** The config disables time sync. */
   readonly isOff: boolean;
 }
 
@@ -17,7 +17,7 @@ export const timeStatusKind: ResourceKind<TimeStatus> = defineKind({
   map: ({ synced, syncDisabled }) => ({ isSynced: synced, isOff: syncDisabled }),
 });
 
-/** From its config, from DHCP, or Talos' own default. */
+/** The time servers in use: from the config, DHCP, or Talos' default. */
 export const timeServersKind: ResourceKind<readonly string[]> = defineKind({
   namespace: 'network',
   type: 'TimeServerStatuses.net.talos.dev',

@@ -11,7 +11,7 @@ export interface DiscoveredVolume {
   /** The disk's name; empty for a disk. */
   readonly parent: string;
   readonly parentDevPath: string;
-  /** Where it begins on its disk; only 1.12 and later tell. */
+  /** The offset on the disk. Reported by Talos 1.12 and later. */
   readonly offsetBytes: number | undefined;
   readonly sizeBytes: number;
   /** The type of its content: `xfs`, `gpt`, `luks`, `talosmeta` …; empty when nothing is recognized. */
@@ -20,7 +20,7 @@ export interface DiscoveredVolume {
   readonly partitionLabel: string;
   readonly partitionType: string;
   readonly partitionIndex: number;
-  /** Another one when the partition is made again. */
+  /** Changes when the partition is recreated. */
   readonly partitionUuid: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Whether an expression in CEL parses, fits the types of its variables, and gives the type that its place needs. There is one known
- * difference to Talos: the parser reads `!(!(x))` as `x`, so that a value of unknown type is refused there.
+ * Checks a CEL expression's syntax, operand types and result type. One known difference from Talos: the parser reduces `!(!(x))` to `x`, so a
+ * value of unknown type is rejected there.
  */
 import { parse } from '@bufbuild/cel';
 import { messageOf } from '../../base/errors.ts';
@@ -11,7 +11,7 @@ import { celEnvironment } from './environment.ts';
 import type { CelEnvironmentName } from './environment.ts';
 import { typeText } from './types.ts';
 
-/** Why Talos refuses the expression; undefined when it takes it. */
+/** Explains why Talos rejects the expression. Undefined if it is valid. */
 export function celProblem(expression: string, environment: CelEnvironmentName, minor: TalosMinor): string | undefined {
   if (environment === 'link' && RENDERED.test(expression)) return undefined;
   const form = `${environment} ${minor} ${withoutTexts(expression)}`;
@@ -24,11 +24,11 @@ export function celProblem(expression: string, environment: CelEnvironmentName, 
 /** Ichor itself writes this expression into nearly every config. The parser takes longer to load than a small cluster takes to check. */
 const RENDERED = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"$/;
 
-/** Expressions without a problem: `disk.serial == "…"` of a hundred nodes is parsed once. */
+/** Caches valid expressions without their string contents, so `disk.serial == "…"` is parsed once for all nodes. */
 const goodForms = new Set<string>();
 const FORMS_KEPT = 1_024;
 
-/** The content of texts changes neither whether an expression parses nor its type. Expressions with unusual texts are kept whole. */
+/** Blanks string literals, whose content affects neither syntax nor type. Expressions with unusual literals are left unchanged. */
 function withoutTexts(expression: string): string {
   const parts = expression.split('"');
   const isPlain =

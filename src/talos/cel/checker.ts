@@ -1,7 +1,4 @@
-/**
- * The type of a parsed CEL expression, or why it has none: cel-go's checker, for which `@bufbuild/cel` (that parses) has no
- * counterpart. Reports the first problem.
- */
+/** Type-checks a parsed CEL expression as cel-go does, since `@bufbuild/cel` has no checker. Reports the first problem. */
 import type { parse } from '@bufbuild/cel';
 import type { CelEnvironment, Overload } from './environment.ts';
 import {
@@ -40,8 +37,8 @@ export interface Checking {
 
 interface CheckingState {
   /**
-   * Numbers of different kinds cannot be compared, except, in cel-go, anywhere behind a macro over a list: the scope that it opens
-   * forgets that these comparisons are switched off (`checker.Env.enterScope`).
+   * Comparing different number types is normally an error. cel-go allows it anywhere after a list macro, because the macro's scope loses that
+   * setting (`checker.Env.enterScope`).
    */
   comparesMixedNumbers: boolean;
 }
@@ -133,7 +130,7 @@ function variable(name: string, at: Checking): CelType | undefined {
   return undefined;
 }
 
-/** `a.b.c` as one name, when it is nothing but names. */
+/** Joins `a.b.c` into one name, if it consists only of identifiers. */
 function qualifiedName(expr: Expr | undefined): string | undefined {
   const kind = expr?.exprKind;
   if (kind?.case === 'identExpr') return kind.value.name;
@@ -269,7 +266,7 @@ function struct(value: Kind<'structExpr'>, at: Checking): CelType {
   );
 }
 
-/** What `all`, `exists`, `map` and `filter` become. */
+/** Checks a comprehension: the expansion of `all`, `exists`, `map` or `filter`. */
 function comprehension(value: Kind<'comprehensionExpr'>, at: Checking): CelType {
   const element = elementType(substituted(typed(value.iterRange, at), at.found, false));
   const accumulator = typed(value.accuInit, at);
@@ -284,7 +281,7 @@ function comprehension(value: Kind<'comprehensionExpr'>, at: Checking): CelType 
 function elementType(range: CelType): CelType {
   if (range.kind === 'applied' && (range.name === 'list' || range.name === 'map')) return range.of[0] ?? DYN;
   if (range.kind === 'variable' || isDyn(range)) return DYN;
-  throw new CelProblem(`${typeText(range)} cannot be gone through: only lists and maps`);
+  throw new CelProblem(`${typeText(range)} cannot be iterated, because it is not a list or map`);
 }
 
 function must(type: CelType, wanted: CelType, at: Checking): void {

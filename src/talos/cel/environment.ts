@@ -1,6 +1,6 @@
 /**
- * What expressions may use, place by place: Talos' `cel/celenv`. Fields of resources and CEL's own functions are generated from
- * Talos' machinery; the variables of each environment are listed here.
+ * The CEL environments of Talos (`cel/celenv`). Resource fields and standard functions are generated from Talos' machinery. Each environment's
+ * variables are listed here.
  */
 import { createMemo } from '../../base/once.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -22,7 +22,7 @@ export interface CelEnvironment {
   readonly messages: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
-/** Making one takes longer than checking an expression in it. */
+/** Cached, because building an environment takes longer than checking an expression. */
 const known = createMemo<CelEnvironment>(64);
 
 export function celEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
@@ -74,7 +74,7 @@ const VOLUME: Variables = [
   ['volume', { kind: 'message', name: 'talos.resource.definitions.block.DiscoveredVolumeSpec' }],
 ];
 
-/** Pressure of the whole machine, and by class of service; each also as difference to the last look (`d_`). */
+/** Memory pressure variables, overall and per QoS class. The `d_` variants are the change since the last sample. */
 function pressure(): Variables {
   const names = ['some', 'full'].flatMap((kind) =>
     ['avg10', 'avg60', 'avg300', 'total'].map((span) => `memory_${kind}_${span}`),

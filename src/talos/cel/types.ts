@@ -44,7 +44,7 @@ const SCALARS = new Set([
   'google.protobuf.Timestamp',
 ]);
 
-/** As the tables write them: `list(<A>)`, `map<string,uint>`, `talos.resource.definitions.block.DiskSpec`. */
+/** Parses the tables' notation: `list(<A>)`, `map<string,uint>`, `talos.resource.definitions.block.DiskSpec`. */
 export function parseType(text: string): CelType {
   const trimmed = text.trim();
   const parameter = /^<([A-Z])>$/.exec(trimmed);
@@ -55,7 +55,7 @@ export function parseType(text: string): CelType {
   return SCALARS.has(trimmed) ? scalar(trimmed) : { kind: 'message', name: trimmed };
 }
 
-/** Splits at commas that are in no bracket. */
+/** Splits at commas outside brackets. */
 export function splitTypes(text: string): readonly string[] {
   const parts: string[] = [];
   let depth = 0;
@@ -77,7 +77,7 @@ export function typeText(type: CelType): string {
   return `${type.name}(${type.of.map(typeText).join(', ')})`;
 }
 
-/** Notes in `found` the types of variables; on failure `found` may be half filled, so that callers try on a copy. */
+/** Records variable bindings in `found`. A failure may leave partial bindings, so pass a copy for a trial. */
 export function assignable(from: CelType, to: CelType, found: Substitution): boolean {
   if (!fits(from, to, found)) return false;
   // Once a variable is dyn, everything that shares it is dyn (`mostGeneral`).

@@ -1,6 +1,6 @@
 /**
- * Reads a config text into its documents as strictly as this Talos version does, and lists everything that keeps it from loading, with
- * places. `../values/` reads the values; validation checks what they mean.
+ * Decodes a config as strictly as the given Talos version does, and lists all load errors with their positions. `../values/` reads the values,
+ * and validation checks their meaning.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
@@ -30,14 +30,14 @@ export interface DecodedDocument {
   readonly name: string;
   /** The typed value, or the unchanged tree for a kind that this Ichor does not know. */
   readonly document: ConfigDocument;
-  /** The document's tree in the text, for places (`positionAt`). */
+  /** The document's YAML tree, for source positions (`positionAt`). */
   readonly node: YamlNode;
 }
 
 export interface DecodedConfig {
-  /** In Talos' order: the document without kind first. Those that could be read, when there are problems. */
+  /** The readable documents, in Talos' order: v1alpha1 first. */
   readonly documents: readonly DecodedDocument[];
-  /** Why Talos does not load the text; empty when it does. */
+  /** The errors that keep Talos from loading the text. */
   readonly problems: readonly ConfigFinding[];
   /** Kinds and fields that are carried along unread: only for a Talos newer than the known ones. */
   readonly notices: readonly ConfigFinding[];
@@ -54,7 +54,7 @@ export function decodeDocuments(text: string, talos: string): DecodedConfig {
   return readRoots(roots, context, talos);
 }
 
-/** As `decodeDocuments` of the text that is written from these trees, but without scanning it; places are not known. */
+/** Like `decodeDocuments`, but reads the trees directly instead of writing and parsing them. Findings have no positions. */
 export function decodeWritten(written: readonly Emittable[], talos: string): DecodedConfig {
   const context = contextFor(talos);
   const dialect = dialectOf(context.minor);
@@ -105,7 +105,7 @@ function decoded(document: ConfigDocument, node: YamlNode | undefined): DecodedD
 function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): readonly ConfigFinding[] {
   const target = followed(root);
   if (target.kind !== 'map') return [problemOf(reason, undefined)];
-  // The word itself may be unreadable.
+  // The kind or name may itself be unreadable.
   const word = (key: string): string => attempt(() => textAt(target, key)).value ?? '';
   const identity = { kind: word('kind') || LEGACY_KIND, name: word('name') };
   const type = context.table.kinds.get(identity.kind)?.root;
@@ -153,7 +153,7 @@ function noticesIn(
   });
 }
 
-/** Places of values that were kept unread: under an unknown key, or of an unknown form. */
+/** The paths of values that were kept unparsed because their key or form is unknown. */
 function unreadIn(value: GoValue, path: readonly (string | number)[]): readonly (readonly (string | number)[])[] {
   if (typeof value !== 'object' || value === null) return [];
   switch (value.kind) {

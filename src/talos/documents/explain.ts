@@ -4,18 +4,21 @@ import { documentTable, shapeOf, withoutPointer } from './tables.ts';
 import type { DocumentTable, FieldShape, TypeRef } from './tables.ts';
 
 export interface FieldFacts {
-  /** In words: text, list of numbers, duration, … */
+  /** A readable type name: text, list of numbers, duration, … */
   readonly type: string;
-  /** The words that it accepts, when it is an enumeration. */
+  /** The allowed values of an enumeration. */
   readonly values: readonly string[];
-  /** Keys below it, in the order of writing. */
+  /** The child keys, in output order. */
   readonly keys: readonly string[];
   readonly merge: 'replace' | 'append' | 'by key' | 'own rule' | 'field by field';
   /** The first known minor that has it: 1.11 means 1.11 or before. */
   readonly since: TalosMinor;
 }
 
-/** Facts of a field of a kind (`v1alpha1` for the document without kind), or undefined when that minor does not have it. Indexes and keys of free maps are passed over. */
+/**
+ * Describes a field of a document kind (or `v1alpha1`). Undefined if the minor lacks the field. List indexes and free map keys in the path are
+ * not checked.
+ */
 export function fieldFacts(
   kind: string,
   path: readonly (string | number)[],

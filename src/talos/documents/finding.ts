@@ -2,7 +2,7 @@
 
 export interface ConfigFinding {
   readonly severity: 'error' | 'warning' | 'notice';
-  /** Undefined when it is about the whole text. */
+  /** Undefined if the finding concerns the whole config. */
   readonly document: DocumentIdentity | undefined;
   /** Keys and indexes from the document's root; empty when it is about the document. */
   readonly path: readonly (string | number)[];
@@ -10,9 +10,9 @@ export interface ConfigFinding {
   readonly hint?: string;
   /** The newest release with tables refuses this; the release in question is newer and may accept it. */
   readonly isByOlderRules?: true;
-  /** The field of the document without kind that says the same: one of both has to go. */
+  /** The v1alpha1 field that conflicts with this setting. One of the two must be removed. */
   readonly clash?: readonly (string | number)[];
-  /** Of the value, or of the nearest thing above it that is there. Both count from 1. */
+  /** The 1-based position of the value, or of its nearest existing parent. */
   readonly position: TextPosition | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What changed between the patch releases of one minor. The tables are read from one release each; a node may run another, and refuses a
- * field that came later (Talos' history of `pkg/machinery/config`, and of `siderolabs/gen` for lists of arguments).
+ * Schema differences between patch releases. Each table comes from one release, but a node on an earlier one rejects later fields. Sources:
+ * Talos' history of `pkg/machinery/config`, and of `siderolabs/gen` for argument lists.
  */
 import { isBeyondTables, type TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from './tables.ts';
@@ -8,10 +8,10 @@ import type { DocumentTable, FieldShape, TypeShape } from './tables.ts';
 
 interface Change {
   readonly minor: TalosMinor;
-  /** The first patch release that has it. */
+  /** The first patch release with the change. */
   readonly since: number;
   readonly type: string;
-  /** From the table's shape to that of releases with it, and to that of those without. */
+  /** `after` and `before` adapt the table's shape to releases with and without the change. */
   readonly after?: (shape: TypeShape) => TypeShape;
   readonly before?: (shape: TypeShape) => TypeShape;
 }
@@ -24,7 +24,7 @@ const STRICT_ORDERING: FieldShape = {
 };
 
 const CHANGES: readonly Change[] = [
-  // Names such as `active` were refused at first, and the number behind them was taken.
+  // Earlier releases accept only the number, not names such as `active`.
   {
     minor: '1.12',
     since: 2,
@@ -42,7 +42,7 @@ const CHANGES: readonly Change[] = [
   { minor: '1.13', since: 6, type: 'v1alpha1.ArgValue', before: (shape) => ({ ...shape, refusesLists: true }) },
 ];
 
-/** The patch release of a version; beyond all for one that names none, or is newer than the known ones. */
+/** A version's patch number. Infinity if it has none or is newer than the tables. */
 export function patchOf(talos: string): number {
   const patch = /^v?[0-9]+\.[0-9]+\.([0-9]+)/.exec(talos)?.[1];
   return patch === undefined || isBeyondTables(talos) ? Number.POSITIVE_INFINITY : Number(patch);
@@ -50,7 +50,7 @@ export function patchOf(talos: string): number {
 
 const adapted = new Map<string, DocumentTable>();
 
-/** The documents as that very release knows them. */
+/** The document table, adapted to one patch release. */
 export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable {
   const edits = CHANGES.flatMap((change) => {
     const edit = patch >= change.since ? change.after : change.before;

@@ -1,9 +1,9 @@
-/** From a path in a document to the place in the text. */
+/** Maps a document path to a source position. */
 import { followed } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import type { TextPosition } from './finding.ts';
 
-/** The place of the value, or of the nearest existing parent; undefined when nothing of it was read from a text. */
+/** The position of the value or its nearest existing parent. Undefined if the tree was not parsed from text. */
 export function positionAt(root: YamlNode, path: readonly (string | number)[]): TextPosition | undefined {
   let current = root;
   let place = root.at;
@@ -11,7 +11,7 @@ export function positionAt(root: YamlNode, path: readonly (string | number)[]): 
     const next = childOf(current, step);
     if (next === undefined) break;
     current = next.value;
-    // An empty value has the place of its key.
+    // An empty value uses its key's position.
     place = current.at.line > 0 ? current.at : next.key.at;
   }
   return place.line > 0 ? { line: place.line, column: place.column } : undefined;

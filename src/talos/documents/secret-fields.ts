@@ -68,7 +68,7 @@ const BUNDLE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   KubeEtcdEncryptionConfig: ['config'],
 };
 
-/** Every text at such a field. */
+/** Collects the values of a document's secret fields. */
 export function secretFieldsIn(kind: string, document: unknown): readonly SecretFieldText[] {
   return (SECRET_FIELDS[kind] ?? []).flatMap((path) => textsUnder(document, path.split('.'), []));
 }
@@ -78,7 +78,7 @@ export interface SecretFieldText {
   readonly text: string;
 }
 
-/** Whether the bundle gives this value. */
+/** True if the value at this path comes from the secrets bundle. */
 export function isOfBundle(kind: string, path: readonly string[]): boolean {
   return (BUNDLE_FIELDS[kind] ?? []).some((field) => {
     const steps = field.split('.');
@@ -86,7 +86,7 @@ export function isOfBundle(kind: string, path: readonly string[]): boolean {
   });
 }
 
-/** All paths of the tables, for the test that holds them against the documents of Talos. */
+/** All paths in both tables, for the test that checks them against Talos' documents. */
 export function secretFieldPaths(): readonly { readonly kind: string; readonly path: readonly string[] }[] {
   return [SECRET_FIELDS, BUNDLE_FIELDS].flatMap((table) =>
     Object.entries(table).flatMap(([kind, paths]) => paths.map((path) => ({ kind, path: path.split('.') }))),

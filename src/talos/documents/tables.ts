@@ -8,9 +8,9 @@ import { TABLE_TEXTS } from './table-texts.ts';
 export interface DocumentTable {
   /** The version of Talos' machinery that the table was read from. */
   readonly machinery: string;
-  /** By kind; the document without a kind is called `v1alpha1`. */
+  /** Keyed by kind. The document without a kind is `v1alpha1`. */
   readonly kinds: ReadonlyMap<string, DocumentKind>;
-  /** By Go name (`block.ProvisioningSpec`). */
+  /** Keyed by Go name (`block.ProvisioningSpec`). */
   readonly types: Shapes;
   /** The messages that selectors in CEL can read: the CEL type of each field. */
   readonly messages: Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -27,7 +27,7 @@ export interface DocumentKind {
   /** Empty for the legacy document. */
   readonly apiVersion: string;
   readonly named: boolean;
-  /** The name of its type. */
+  /** The name of the document's Go type. */
   readonly root: string;
 }
 
@@ -38,17 +38,17 @@ export interface TypeShape {
   readonly fields: readonly FieldShape[];
   /** Set when the struct takes any other key as well, and keeps it. */
   readonly rest: TypeRef | undefined;
-  /** For slices and maps. */
+  /** The element type of a slice or map. */
   readonly element: TypeRef | undefined;
-  /** The values that an enumeration accepts; empty when it is none. */
+  /** The allowed values of an enumeration. Empty for other types. */
   readonly values: readonly string[];
-  /** Reads its own text: the fields are not the YAML. */
+  /** The type has a custom YAML format, which `fields` does not describe. */
   readonly ownFormat: boolean;
   /** Merges by its own rule (lists by key, sizes, selectors, arguments). */
   readonly ownMerge: boolean;
-  /** Reads like its Go kind, writes its own text (file modes). */
+  /** The type is parsed like its Go kind, but has a custom output format (file modes). */
   readonly ownWrite: boolean;
-  /** Of arguments: some releases write lists of them, and do not load them. */
+  /** Set for argument values in releases that write lists but cannot load them. */
   readonly refusesLists?: boolean;
 }
 
@@ -115,7 +115,7 @@ interface RawTable {
   readonly runtimeSpec: { readonly root: string; readonly types: Readonly<Record<string, RawShape>> };
 }
 
-/** Parsed once a minor; the text is constant, so that this is a memo and not state. */
+/** Caches the parsed table of each minor. */
 const parsed = new Map<TalosMinor, DocumentTable>();
 
 export function documentTable(minor: TalosMinor): DocumentTable {
@@ -160,7 +160,7 @@ function parseTable(text: string): DocumentTable {
 
 type RawShapes = Readonly<Record<string, RawShape>>;
 
-/** Each when it is first asked for: a config has few of the types. */
+/** Parses each shape lazily, because a config uses few of the types. */
 function parseShapes(raw: RawShapes): Shapes {
   const shapes = new Map<string, TypeShape>();
   return {

@@ -1,4 +1,4 @@
-/** All keys of a document that its kind does not have, each with its place and the nearest known one: Talos stops at the first. */
+/** Finds all unknown keys of a document, with their paths and suggestions. Talos itself stops at the first. */
 import { nearest } from '../../catalog/nearest.ts';
 import { followed } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';

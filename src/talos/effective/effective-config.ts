@@ -1,6 +1,6 @@
 /**
- * The settings of a whole machine config, from any document or patch: the one place that knows both of Talos' dialects, the first
- * document (v1alpha1) and the documents that took over from it. Rules and commands ask here, never for the key that usually sets a value.
+ * The effective settings of a machine config, whether they are in v1alpha1 or in the documents that replace it. Rules and commands use this
+ * module instead of reading config keys directly.
  */
 import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
@@ -18,22 +18,22 @@ import type { Words } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
 
 export interface EffectiveConfig {
-  /** It has a document whose kind none of Ichor's tables has, so the other fields may lack something. */
+  /** True if the config has a document of unknown kind, so the other fields may be incomplete. */
   readonly hasUnknownKind: () => boolean;
   readonly links: readonly EffectiveLink[];
   /** Physical links that no entry names run DHCPv4. */
   readonly defaultDhcp: boolean;
-  /** Of all links. */
+  /** The VIPs of all links. */
   readonly vips: readonly string[];
   readonly nameservers: readonly string[];
   readonly timeservers: readonly string[];
-  /** Which networks the node's own address may come from; empty when Talos chooses. */
+  /** The allowed subnets for the node address. Empty if Talos chooses. */
   readonly nodeSubnets: readonly string[];
-  /** Which networks etcd uses; empty when Talos chooses. */
+  /** etcd's advertised subnets. Empty if Talos chooses. */
   readonly etcdSubnets: readonly string[];
-  /** The names of etcd's further arguments, and its image where the config names one. */
+  /** The names of etcd's extra arguments, and its image if overridden. */
   readonly etcd: { readonly args: readonly string[]; readonly image?: string };
-  /** The values of those arguments. */
+  /** The values of etcd's extra arguments. */
   readonly etcdValues: Readonly<Record<string, string>>;
   /** Routes come by BGP. */
   readonly hasRoutingDaemon: boolean;
@@ -52,7 +52,7 @@ export interface EffectiveConfig {
   readonly mentions: (text: string) => boolean;
 }
 
-/** `documents`: all of a config, each as plain data. What is returned looks into them when it is asked. */
+/** `documents` are all documents of one config, as plain data. The result's methods read them lazily. */
 export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig {
   const config = documentsOf(documents);
   const { legacy, one, has } = config;

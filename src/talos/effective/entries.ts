@@ -1,6 +1,6 @@
 /**
- * The link settings of single entries of a machine config, brought to one form: devices of the first document with their VLANs, and the
- * link documents that Talos has from 1.12 on. `links.ts` decides which of them mean the same link.
+ * Normalises link settings from v1alpha1 devices, their VLANs, and the link documents of Talos 1.12 and later. `links.ts` merges entries for
+ * the same link.
  */
 import type { Words } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
@@ -21,12 +21,12 @@ export interface EffectiveRoute {
 
 export interface LinkEntry {
   readonly selector: LinkSelector;
-  /** Its name in the config: of a device, a document or an alias. */
+  /** The device, document or alias name in the config. */
   readonly name?: string;
   readonly dhcp: boolean;
   /** The address families that DHCP supplies. */
   readonly leases: readonly ('ipv4' | 'ipv6')[];
-  /** DHCP for IPv4, of which the default route comes. */
+  /** DHCPv4 supplies the default route. */
   readonly isRouteLeased: boolean;
   /** As CIDR. */
   readonly addresses: readonly string[];
@@ -35,9 +35,9 @@ export interface LinkEntry {
   readonly routes: readonly EffectiveRoute[];
   /** Bonds, bridges and VLANs exist only by configuration. */
   readonly isVirtual: boolean;
-  /** Talos runs DHCP by itself only on links without configuration of their own. A VIP document is none. */
+  /** Talos runs default DHCP only on unconfigured links. A VIP document does not count as configuration. */
   readonly isConfigured: boolean;
-  /** The link under a VLAN, by name; empty where a selector finds it. */
+  /** The name of a VLAN's parent link. Empty if a selector chooses the parent. */
   readonly parent?: string;
 }
 
@@ -55,12 +55,12 @@ const DHCP_KINDS = ['DHCPv4Config', 'DHCPv6Config'];
 const VIP_KINDS = ['Layer2VIPConfig', 'HCloudVIPConfig'];
 const VIRTUAL_DEVICES = ['bond', 'bridge', 'dummy', 'wireguard'];
 
-/** One such document ends default DHCP on all links. */
+/** True if a document of this kind disables default DHCP on all links. */
 export function endsDefaultDhcp(kind: string): boolean {
   return LINK_KINDS.includes(kind) || DHCP_KINDS.includes(kind);
 }
 
-/** The devices of the first document. A device with `ignore` is not one of the node's own. */
+/** Entries for the v1alpha1 devices, except those with `ignore`. */
 export function deviceEntries(legacy: Words, aliases: ReadonlyMap<string, LinkSelector>): readonly LinkEntry[] {
   return listAt(legacy, 'machine', 'network', 'interfaces').flatMap((device) => {
     if (!isRecord(device) || device['ignore'] === true) return [];
@@ -151,7 +151,7 @@ function deviceWords(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual' |
   };
 }
 
-/** Texts in devices, `{address: …}` in documents. */
+/** Addresses are strings in v1alpha1 devices, and `{address: …}` in documents. */
 function addressesOf(value: unknown): readonly string[] {
   return listAt(value, 'addresses').flatMap((entry) => {
     const text = isRecord(entry) ? entry['address'] : entry;
@@ -159,7 +159,7 @@ function addressesOf(value: unknown): readonly string[] {
   });
 }
 
-/** `network` in devices, `destination` in documents. */
+/** The route's target is `network` in v1alpha1 devices, and `destination` in documents. */
 function routeOf(value: unknown): EffectiveRoute {
   const network = textAt(value, 'network') ?? textAt(value, 'destination') ?? '';
   const gateway = textAt(value, 'gateway');

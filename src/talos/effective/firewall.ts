@@ -3,7 +3,7 @@ import type { ConfigDocuments } from './documents.ts';
 import { listAt, textAt } from './words.ts';
 
 export interface EffectiveFirewall {
-  /** What no rule names is dropped. */
+  /** Traffic that matches no rule is dropped. */
   readonly blocks: boolean;
   readonly rules: readonly FirewallRule[];
 }

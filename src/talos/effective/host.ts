@@ -1,4 +1,4 @@
-/** What a machine config says about the host itself: time, names, kernel, files, mounts and disk keys. */
+/** The host settings of a machine config: time, names, kernel, files, mounts and disk keys. */
 import type { ConfigDocuments } from './documents.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
 
@@ -7,23 +7,23 @@ export interface EffectiveHost {
   readonly name: string | undefined;
   /** The kubelet registers its Node with the domain of the host name. */
   readonly registersWithDomain: boolean;
-  /** The time comes from time servers: it is not switched off, and no PTP device gives it. */
+  /** True unless time sync is disabled or uses a PTP device. */
   readonly asksTimeServers: boolean;
-  /** A list of its own, even an empty one, replaces what DHCP gives. */
+  /** The config sets search domains, which replace DHCP's even if the list is empty. */
   readonly hasSearchDomains: boolean;
   readonly hasDhcpV6: boolean;
-  /** Their names. */
+  /** The names of the configured sysctls. */
   readonly sysctls: readonly string[];
   /** The kernel modules that the config loads. */
   readonly modules: readonly string[];
   /** The paths in `machine.files`. */
   readonly files: readonly string[];
-  /** `machine.install` has kernel arguments, and whether GRUB is told to use those of the image instead. */
+  /** True if `machine.install` has kernel arguments. With `usesImageArguments`, GRUB uses the image's instead. */
   readonly hasInstallArguments: boolean;
   readonly usesImageArguments: boolean;
   /** Names below /etc. */
   readonly etcFiles: readonly string[];
-  /** User, existing and external volumes with a mount of their own that `mount.secure` does not open. */
+  /** Separately mounted user, existing and external volumes that do not set `mount.secure: false`. */
   readonly securedVolumes: readonly string[];
   readonly encrypted: readonly EncryptedVolume[];
   readonly isolatesWorkloads: boolean;
@@ -32,7 +32,7 @@ export interface EffectiveHost {
 }
 
 export interface EncryptedVolume {
-  /** Of its document; absent for `machine.systemDiskEncryption`. */
+  /** The document kind. Absent for `machine.systemDiskEncryption`. */
   readonly kind?: string;
   readonly name: string;
   readonly keys: readonly KeyKind[];

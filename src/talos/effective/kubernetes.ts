@@ -1,4 +1,4 @@
-/** The Kubernetes settings of a machine config: where its API is, its ranges, its CNI, and the arguments of its parts. */
+/** The Kubernetes settings of a machine config: endpoint, address ranges, CNI and component arguments. */
 import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
 import type { Words } from './words.ts';
@@ -10,9 +10,9 @@ export type EffectiveCni =
   | { readonly kind: 'custom'; readonly urls: readonly string[] };
 
 export interface EffectiveKubernetes {
-  /** As text; undefined when the config has none. */
+  /** The API endpoint URL, if configured. */
   readonly endpoint?: string;
-  /** Where the API server of a control plane listens. */
+  /** The port of a control plane's API server. */
   readonly apiPort: number;
   readonly pods: readonly string[];
   readonly services: readonly string[];
@@ -20,9 +20,9 @@ export interface EffectiveKubernetes {
   /** The UDP port of flannel's tunnel; absent for a backend without one. */
   readonly flannelPort?: number;
   readonly coreDns: boolean;
-  /** Of a control plane: it keeps workloads off. */
+  /** The control plane is tainted against workloads. */
   readonly taintsControlPlane: boolean;
-  /** Only where documents configure the API server; else Talos sees to both. `authorizers`: their types. */
+  /** Set only if documents configure the API server; otherwise Talos supplies defaults. `authorizers` lists their types. */
   readonly access?: { readonly hasAuthentication: boolean; readonly authorizers: readonly string[] };
   readonly kubeProxy: boolean;
   readonly kubePrism: boolean;
@@ -33,7 +33,7 @@ export interface EffectiveKubernetes {
   readonly forwardsDnsToHost: boolean;
   /** The texts of the inline manifests, and the URLs of the others. */
   readonly manifests: readonly string[];
-  /** The length of each node's part of the pod ranges, where the config says one. */
+  /** The prefix length of each node's pod CIDR, if configured. */
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
   readonly nodeLabels: Readonly<Record<string, string>>;
@@ -43,9 +43,9 @@ export interface EffectiveKubernetes {
 export type KubernetesPart = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler' | 'proxy';
 
 export interface EffectivePart {
-  /** Without dashes. An argument that is given several times has all its values. */
+  /** Keyed by name without dashes. A repeated argument has several values. */
   readonly args: Readonly<Record<string, readonly string[]>>;
-  /** The part's own configuration, as far as the config holds some. */
+  /** The component's own configuration, if any. */
   readonly config: Words;
   readonly image?: string;
 }
@@ -144,8 +144,8 @@ function servicesOf({ legacy, one }: ConfigDocuments, parts: EffectiveKubernetes
 }
 
 /**
- * Until 1.13 Talos brings flannel unless it is told otherwise. From 1.14 on `KubeFlannelCNIConfig` asks for it, and a config without the
- * older `cluster.network` has no CNI of its own when that document is missing.
+ * Up to 1.13 Talos deploys flannel by default. From 1.14 on, a config with neither `KubeFlannelCNIConfig` nor the older `cluster.network` has
+ * no built-in CNI.
  */
 function cniOf({ legacy, has, all }: ConfigDocuments): EffectiveCni {
   if (has('KubeFlannelCNIConfig')) return { kind: 'flannel' };
@@ -161,7 +161,7 @@ function cniOf({ legacy, has, all }: ConfigDocuments): EffectiveCni {
   return urls.length > 0 ? { kind: 'custom', urls } : { kind: 'none' };
 }
 
-/** Without a port in the document, flannel takes its backend's own. */
+/** Without a port in the document, flannel uses the backend's default. */
 function flannelPortOf({ backendType, backendPort }: Words): number | undefined {
   if (backendType === undefined) return 4789;
   const own = new Map([

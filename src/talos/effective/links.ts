@@ -1,4 +1,4 @@
-/** The links of a machine as its config comes to: entries that mean the same link are one. */
+/** A machine's effective links: merges the config entries that refer to the same link. */
 import { canonicalAddress } from '../values/ip-text.ts';
 import type { LinkEntry } from './entries.ts';
 
@@ -56,10 +56,10 @@ function joined(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
   };
 }
 
-/** The surest way to find a link is the one that it is known by. */
+/** A merged link keeps its most reliable selector, which has the lowest rank. */
 const RANK = { mac: 0, name: 1, selector: 2, physical: 3 };
 
-/** Entries that are chosen alike, or that give the machine the same address; "the physical link" is the one that another entry names. */
+/** True if the selectors or names match, or both have the same address. An "any physical link" selector matches the link of another entry. */
 export function isSameLink(link: EffectiveLink, entry: LinkEntry): boolean {
   const [left, right] = [link.selector, entry.selector];
   if (left.kind === 'mac' && right.kind === 'mac') return left.mac === right.mac;

@@ -3,9 +3,9 @@ import type { ConfigDocuments } from './documents.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt } from './words.ts';
 
 export interface EffectiveRegistries {
-  /** By the registry that an image names. */
+  /** Mirrors, per registry in the image name. */
   readonly mirrors: readonly RegistryMirror[];
-  /** By the host that is really asked. */
+  /** The endpoint hosts that have TLS settings. */
   readonly tls: readonly string[];
   readonly auth: readonly string[];
 }

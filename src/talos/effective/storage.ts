@@ -1,4 +1,4 @@
-/** Where a machine config has Talos installed, and which volumes it declares. */
+/** The install disk and volumes of a machine config. */
 import type { ConfigDocuments } from './documents.ts';
 import type { Words } from './words.ts';
 import { isRecord, mapAt, textAt, valueAt } from './words.ts';
@@ -9,7 +9,7 @@ export type InstallTarget =
   | { readonly kind: 'path'; readonly path: string }
   /** CEL over `disk`. */
   | { readonly kind: 'expression'; readonly match: string }
-  /** The words of `machine.install.diskSelector`. */
+  /** The fields of `machine.install.diskSelector`. */
   | { readonly kind: 'selector'; readonly selector: Readonly<Record<string, string>> }
   | { readonly kind: 'none' };
 
@@ -18,7 +18,7 @@ export interface EffectiveVolume {
   readonly name: string;
   /** CEL that chooses its disk. */
   readonly match?: string;
-  /** As it is written: a size, or a part of the disk. */
+  /** The size as written: absolute or relative. */
   readonly maxSize?: string;
   readonly type: 'partition' | 'disk' | 'directory';
 }
@@ -35,7 +35,7 @@ export function installTarget({ legacy, has, one }: Pick<ConfigDocuments, 'legac
   return typeof disk === 'string' && disk !== '' ? { kind: 'path', path: disk } : { kind: 'none' };
 }
 
-/** Talos takes these words and no others there. */
+/** Keeps the non-empty selector fields, as strings. */
 function selectorOf(written: Words): Readonly<Record<string, string>> {
   const texts = Object.entries(written).flatMap(([key, value]) =>
     value === null || value === '' ? [] : [[key, String(value)] as const],

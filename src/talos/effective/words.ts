@@ -1,4 +1,4 @@
-/** Looks into plain data of which nothing is certain: what is not there, or is something else, reads as empty. */
+/** Safe accessors for untyped data. Missing values and values of the wrong type read as empty. */
 import { isRecord } from '../../base/record.ts';
 
 export { isRecord } from '../../base/record.ts';

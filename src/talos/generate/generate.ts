@@ -19,7 +19,7 @@ import type { ClientCertificate } from './talosconfig.ts';
 export interface GeneratedConfig {
   readonly controlplane: string;
   readonly worker: string;
-  /** What the patches do that nobody may have meant. */
+  /** Effects of the patches that may be unintended. */
   readonly warnings: readonly PatchWarning[];
   /** The client configuration, once a certificate has been issued for it. */
   talosconfig(certificate: ClientCertificate, endpoints?: readonly string[]): string;

@@ -1,4 +1,4 @@
-/** The images of Kubernetes' components. Before 1.14 the version may be empty: then nothing is said of them. */
+/** The images of Kubernetes components. Before Talos 1.14 the version may be empty, and the images are then omitted. */
 import type { Generation } from './input.ts';
 
 export function kubeletImage({ kubernetes }: Pick<Generation, 'kubernetes'>): string | undefined {

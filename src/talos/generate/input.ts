@@ -1,6 +1,4 @@
-/**
- * What a cluster's configs are generated from, and its completed form with all defaults worked in.
- */
+/** The input of config generation, and its form with all defaults applied. */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
@@ -27,7 +25,7 @@ export interface GenerateInput {
   /** With or without `v`. Absent: the version that this Talos generates by default. */
   readonly kubernetes?: string;
   readonly options?: GenerateOptions;
-  /** Patch texts, applied in this order: those for all, then those for the machine type. */
+  /** Patch texts. Common patches are applied before those for the machine type. */
   readonly patches?: GeneratePatches;
 }
 
@@ -40,13 +38,13 @@ export interface GeneratePatches {
 /** The options of `talosctl gen config` and of Talos' library. */
 export interface GenerateOptions {
   readonly installDisk?: string;
-  /** Selects an install disk that is named by a link by its links. Talos' own generator writes an expression that no disk matches. */
+  /** Matches a symlinked install disk through `disk.symlinks`. Talos' generator writes an expression that matches no disk. */
   readonly findsLinks?: boolean;
-  /** Writes the AES-CBC key of a bundle from Talos 1.2 or older as what it is. Talos' own generator leaves it out, or takes it for a secretbox key. */
+  /** Keeps the AES-CBC key of a bundle from Talos 1.2 or older. Talos' generator drops it, or treats it as a secretbox key. */
   readonly keepsAescbc?: boolean;
   readonly installImage?: string;
   readonly installExtraKernelArgs?: readonly string[];
-  /** For Talos' own certificates and the API server's. */
+  /** Extra names for the Talos API and API server certificates. */
   readonly certSANs?: readonly string[];
   readonly dnsDomain?: string;
   readonly podSubnets?: readonly string[];
@@ -107,7 +105,7 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
   const url = parseGoUrl(input.endpoint, minor);
   const isIpv6 = canonicalAddress(input.endpoint)?.includes(':') === true;
   const certSANs = options.certSANs ?? [];
-  // Asked for an older contract, Talos writes its Kubernetes all the same, without etcd and the bootstrap token: no node starts with that.
+  // With an older contract, Talos still writes the Kubernetes settings but omits etcd and the bootstrap token, so the node cannot start.
   if (options.skipKubernetes === true && !hasKubernetesDocuments(contract)) {
     throw new IchorError('invalid-input', `Talos ${contract} cannot be configured without Kubernetes`, {
       hint: 'This needs Talos v1.14 or later.',
@@ -136,13 +134,13 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
   };
 }
 
-/** A generator knows nothing beyond its own release: newer contracts are its newest. */
+/** Caps the contract at the generator's own minor. */
 function contractWithin(minor: TalosMinor, text: string): VersionContract {
   const asked = parseContract(text);
   return isAtLeastMinor(asked, minor) ? minor : asked;
 }
 
-/** The values that a condition lets through; for objects whose keys depend on the version. */
+/** Returns `fields` if the condition holds, otherwise an empty object to spread. */
 export function when<Fields extends object>(condition: boolean, fields: Fields): Fields | Record<never, never> {
   return condition ? fields : {};
 }

@@ -1,6 +1,4 @@
-/**
- * The documents about Kubernetes that 1.14 took out of the document without kind.
- */
+/** The Kubernetes documents that Talos 1.14 split out of v1alpha1. */
 import { excludesControlPlanesFromLoadBalancers, hasKubernetesDocuments } from '../contract.ts';
 import type { PlainObject } from '../documents-text.ts';
 import { componentImage, kubeletImage } from './images.ts';
@@ -57,7 +55,7 @@ function nodeFields({ contract, options, type }: Generation): PlainObject {
   };
 }
 
-/** These documents hold plain PEM texts where the one without kind holds base64. */
+/** These documents hold plain PEM, whereas v1alpha1 holds base64. */
 function clusterAuthority({ bundle, type }: Generation): PlainObject {
   const { crt, key } = bundle.certs.k8s;
   return type === 'worker' ? { acceptedCAs: [pem(crt)] } : { issuingCA: { cert: pem(crt), key: pem(key) } };
@@ -101,7 +99,7 @@ function componentDocuments(generation: Generation): readonly PlainObject[] {
   ];
 }
 
-/** Talos 1.14 writes an AES-CBC secret under `secretbox`, too. A cluster that is so old may also have Secrets from before its key. */
+/** Talos 1.14 also writes an AES-CBC secret under `secretbox`. A cluster that old may still have unencrypted Secrets, hence `identity`. */
 function encryptionProviders({ bundle, options }: Generation): readonly PlainObject[] {
   const { aescbcencryptionsecret, secretboxencryptionsecret } = bundle.secrets;
   const provider = (kind: string, name: string, secret: string | undefined): readonly PlainObject[] =>

@@ -1,6 +1,4 @@
-/**
- * The `cluster` section of the document without kind.
- */
+/** The `cluster` section of the v1alpha1 document. */
 import {
   allowsSchedulingOnControlPlanes,
   disablesKubernetesDiscovery,

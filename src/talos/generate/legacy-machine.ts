@@ -1,6 +1,4 @@
-/**
- * The `machine` section of the document without kind.
- */
+/** The `machine` section of the v1alpha1 document. */
 import {
   checksApidKeyUsage,
   disablesManifestsDirectory,
@@ -58,7 +56,7 @@ function kubelet(generation: Generation): PlainObject {
   };
 }
 
-/** KubeSpan is in this section before it became a document; without it, `network: {}` is written all the same. */
+/** Older contracts configure KubeSpan in this section, and write `network: {}` even without KubeSpan. */
 function network({ contract, minor, options }: Generation): PlainObject {
   if (hasKubeSpanDocument(contract)) return {};
   const isWritten = options.kubeSpan === true || (options.kubeSpan === false && writesKubeSpanOff(minor));

@@ -1,7 +1,4 @@
-/**
- * The documents about the machine itself that come after the one without kind: discovery, installation, resolver, volumes, registries,
- * hostname, KubeSpan.
- */
+/** The machine documents that follow v1alpha1: discovery, installation, resolver, volumes, registries, hostname, KubeSpan. */
 import { diskPathExpression } from '../disk-path.ts';
 import {
   forwardsKubeDns,

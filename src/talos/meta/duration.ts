@@ -10,7 +10,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 
-/** `1m30s` for `90s`; undefined when it is no duration. */
+/** Normalises a duration: `90s` becomes `1m30s`. Undefined if the text is invalid. */
 export function durationText(text: string): string | undefined {
   const nanoseconds = parse(text);
   return nanoseconds === undefined ? undefined : format(nanoseconds);

@@ -5,7 +5,7 @@
 
 export type FieldType =
   | { readonly kind: 'text' | 'bool' | 'int' | 'ip' | 'prefix' | 'duration' }
-  /** `open`: a number is also taken (route tables). `flags`: several words joined with `,`. */
+  /** An enumeration. `isOpen` also allows numbers (route tables), and `isFlags` allows comma-separated values. */
   | {
       readonly kind: 'word';
       readonly words: readonly string[];

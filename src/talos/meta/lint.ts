@@ -11,9 +11,9 @@ export interface MetaFinding {
 }
 
 export interface MetaSurroundings {
-  /** Arguments of the same image: `net.ifnames=0` decides how links are called. */
+  /** The image's kernel arguments, because `net.ifnames=0` changes link names. */
   readonly kernelArgs: readonly string[];
-  /** Link names as the node reports them, when it was seen. */
+  /** The node's link names, if it has been observed. */
   readonly links?: readonly string[];
   /** Whether the schematic goes to a factory that others can read. */
   readonly isPublicFactory: boolean;
@@ -54,7 +54,7 @@ function lintLayers(network: PlatformNetwork): readonly MetaFinding[] {
   );
 }
 
-/** Names the document uses for links that must exist by themselves. */
+/** The physical links that the document refers to. */
 function physicalNames(network: PlatformNetwork): ReadonlySet<string> {
   const logical = new Set((network.links ?? []).filter((link) => link.logical === true).map(({ name }) => name));
   const used = [
@@ -107,7 +107,7 @@ function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
 }
 
 function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
-  // A lease brings a subnet that the document does not show.
+  // A DHCP lease may add a subnet that the document does not list.
   if (network.operators?.some(({ operator }) => operator.startsWith('dhcp')) === true) return [];
   const onLink = new BlockList();
   const direct = (network.routes ?? []).flatMap(({ dst, gateway }) => (gateway ? [] : (dst ?? [])));

@@ -89,18 +89,18 @@ export interface PlatformOperator {
 }
 
 export interface ReadPlatformNetwork {
-  /** As Talos writes it after reading. */
+  /** The document as Talos would rewrite it. */
   readonly canonical: string;
-  /** Keys that Talos does not know and passes over in silence: `links[0].mac`. */
+  /** Unknown keys that Talos silently ignores, such as `links[0].mac`. */
   readonly unknown: readonly string[];
 }
 
-/** Reads a document as Talos does. Throws `invalid-input` where Talos refuses it whole. */
+/** Reads a document as Talos does. Throws `invalid-input` if Talos would reject it. */
 export function readPlatformNetwork(text: string): ReadPlatformNetwork {
   return read(parseNode(text));
 }
 
-/** The values that Talos reads, with every word in its standard spelling. Throws as `readPlatformNetwork`. */
+/** Parses the document, with enum values in their canonical spelling. Throws like `readPlatformNetwork`. */
 export function parsePlatformNetwork(text: string): PlatformNetwork {
   const network: PlatformNetwork = parse(readPlatformNetwork(text).canonical);
   return network;
@@ -197,7 +197,7 @@ function textOf(node: SchematicNode, place: ReadPosition): string {
   return node.text;
 }
 
-/** Talos takes its words in any case (enumer), and flags between commas without spaces. */
+/** Enum values are case-insensitive (enumer). Flags are separated by commas without spaces. */
 function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, place: ReadPosition): string {
   if (type.isOpen === true && /^\d+$/.test(text)) return text;
   const given = type.isFlags === true ? text.split(',') : [text];

@@ -3,9 +3,9 @@ import { isIP } from 'node:net';
 import type { AddressFamily, PlatformNetwork, PlatformRoute } from './platform-network.ts';
 
 export interface StaticNetwork {
-  /** As the kernel of that image calls it. */
+  /** The link's name under the image's kernel. */
   readonly link: string;
-  /** With prefix length; one or several. */
+  /** One or more addresses with prefix length. */
   readonly addresses: readonly string[];
   readonly gateways?: readonly string[];
   readonly hostname?: string;
@@ -14,7 +14,7 @@ export interface StaticNetwork {
   readonly searchDomains?: readonly string[];
   readonly timeservers?: readonly string[];
   readonly mtu?: number;
-  /** The address is then on a VLAN over `link`. */
+  /** Puts the addresses on this VLAN over `link`. */
   readonly vlan?: number;
   /** The default is `LINK.VLAN`. Linux takes 15 characters. */
   readonly vlanName?: string;

@@ -1,7 +1,4 @@
-/**
- * META values on their way to a machine: the keys, and the text that the kernel command line carries in
- * `talos.environment=INSTALLER_META_BASE64=…` (Talos `pkg/machinery/meta`).
- */
+/** META keys, and their encoding on the kernel command line as `talos.environment=INSTALLER_META_BASE64=…` (Talos `pkg/machinery/meta`). */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -53,7 +50,7 @@ export function decodeMeta(encoded: string): readonly MetaValue[] {
   });
 }
 
-/** For the kernel command line; empty when there is nothing to carry. */
+/** The kernel argument that carries the META values, if there are any. */
 export function metaKernelArgs(values: readonly MetaValue[], talos: string): readonly string[] {
   return values.length === 0 ? [] : [`talos.environment=INSTALLER_META_BASE64=${encodeMeta(values, talos)}`];
 }
@@ -69,7 +66,7 @@ export function checkedValue(key: number, value: string): string {
   if (!value.includes(';')) return value;
   throw new IchorError(
     'invalid-input',
-    `the value of META key ${key} holds ";", which ends a value on the way to the node`,
+    `the value of META key ${key} holds ";", which is the separator between META values`,
     { hint: 'Write the value without it; YAML never needs it.' },
   );
 }

@@ -1,16 +1,16 @@
 /**
- * A patch for all nodes, divided where only control planes take a part of it. Until 1.13 a worker ignored what it found there of the API
- * server; since 1.14 that is documents of their own, and a worker refuses its whole config for them.
+ * Splits the control-plane-only documents out of a patch for all nodes. Up to 1.13 workers ignored API server settings. Since 1.14 these are
+ * separate documents, and a worker rejects a config that has them.
  */
 import { parseAllDocuments } from 'yaml';
 import { CONTROL_PLANE_KINDS } from '../validate/whole-config.ts';
 
 export interface DividedPatch {
-  /** For every node; empty when nothing is left. */
+  /** The part of the patch for all nodes. May be empty. */
   readonly all: string;
-  /** For control planes alone; empty when there is nothing of the kind. */
+  /** The part for control planes only. May be empty. */
   readonly controlPlanes: string;
-  /** The documents in it, by their kinds, each once. */
+  /** The distinct document kinds in `controlPlanes`. */
   readonly kinds: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export function divideByRole(text: string): DividedPatch {
   };
 }
 
-/** A document that is to be deleted does no harm where there is none. */
+/** Deletions are exempt, because deleting a missing document is harmless. */
 function controlPlaneKind(piece: string): string | undefined {
   if (!/^kind:/m.test(piece)) return undefined;
   const documents = parseAllDocuments(piece, { uniqueKeys: false });

@@ -1,6 +1,6 @@
 /**
- * Rewrites fields of the document without kind into the documents that replaced them, in a person's own patch or config: moved fields take
- * their comments along, other fields are not touched.
+ * Moves v1alpha1 fields of a user's patch or config into the documents that replaced them. Moved fields keep their comments, and other fields
+ * are untouched.
  */
 import {
   Document as YamlDocument,
@@ -45,7 +45,7 @@ export interface MigrateOptions {
 export interface MigrationChange {
   /** `machine.network.hostname` */
   readonly path: string;
-  /** Line of the text that was given, from 1. */
+  /** The 1-based line in the input. */
   readonly line: number;
   /** The documents that took the content over; empty when it was dropped. */
   readonly documents: readonly string[];
@@ -85,7 +85,7 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
   return { ...migration, notices: [...migration.notices, ...newerThanKnown(text, options.to)] };
 }
 
-/** Tries again without the kinds of documents that Talos refuses in this whole config: their fields stay where they are. */
+/** Repeats the migration without the document kinds that Talos rejects in this full config. Their fields stay in v1alpha1. */
 function settled(text: string, talos: string, migrate: (refused: ReadonlyMap<string, string>) => Migration): Migration {
   const refused = new Map<string, string>();
   const isWhole = parsed(text, new LineCounter()).some((document) => isWholeConfig(document.toJS()));
@@ -172,7 +172,7 @@ class Migrator {
     return isOnlyVersion(rest) ? '' : rest;
   }
 
-  /** A whole config has parts that cannot be carried over field by field. */
+  /** Warns that a full config cannot be completely migrated field by field. */
   #noteWhole(plain: unknown, line: number): void {
     if (!isWholeConfig(plain) || !isAtLeastMinor(this.#to, '1.14')) return;
     const message = `this is a whole config: compare it with one generated for ${this.#to} from the same secrets, which is the safer way`;
@@ -246,7 +246,7 @@ class Migrator {
         if (comment !== undefined) documents[0]?.addComment(comment);
       }
     }
-    // Content that was converted into another form leaves its comments behind, and so do fields that were commented out.
+    // Also keep comments from inside converted values, and commented-out fields, which would otherwise be lost.
     for (const { documents, found } of removed) {
       for (const pair of chainOf(found).toReversed()) {
         if (!gone.has(pair)) continue;
@@ -284,7 +284,7 @@ class Migrator {
   }
 }
 
-/** Anchors and references bind a value to its document. */
+/** True if the value uses YAML anchors or aliases, and so cannot move to another document. */
 function isShared(value: Node): boolean {
   let found = false;
   visit(value, (_key, node) => {
@@ -313,11 +313,11 @@ interface Removed {
 
 interface Piece {
   readonly source: string;
-  /** The line of the file at which it begins, from 1. */
+  /** The 1-based line where the piece starts. */
   readonly firstLine: number;
 }
 
-/** At `---` lines, which belong to neither side. */
+/** Splits at `---` lines and drops them. */
 function splitDocuments(text: string): readonly Piece[] {
   const pieces: Piece[] = [];
   let source = '';

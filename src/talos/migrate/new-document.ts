@@ -30,7 +30,7 @@ export class NewDocument {
     return document.get('kind') === this.kind && (document.get('name') ?? undefined) === this.#name && !this.isDelete;
   }
 
-  /** A later field at the same place wins. */
+  /** A later field with the same path wins. */
   add(fields: readonly TargetField[]): void {
     for (const field of fields) {
       const at = this.fields.findIndex((other) => other.path.join('\0') === field.path.join('\0'));
@@ -66,7 +66,7 @@ export class NewDocument {
   }
 }
 
-/** Into a document of the file, which wins. Gives the paths of what both say. */
+/** Merges a field into an existing document, whose values win. Returns the conflicting paths. */
 export function mergeField(document: Document.Parsed, { path, value }: TargetField): readonly string[] {
   if (document.hasIn(path))
     return addMissing(document.getIn(path, true), isNode(value) ? value : document.createNode(value), path);
@@ -84,7 +84,7 @@ function addMissing(present: unknown, added: unknown, path: readonly string[]): 
   });
 }
 
-/** `setIn` of the library makes ordered lists of the maps on the way. */
+/** Creates parent maps explicitly, because the library's `setIn` would create ordered maps. */
 function setNested(document: YamlDocument, path: readonly string[], value: TargetField['value']): void {
   for (let depth = 1; depth < path.length; depth += 1) {
     const way = path.slice(0, depth);

@@ -1,6 +1,4 @@
-/**
- * A migration rule: which field of the document without kind it is about, and where its content goes.
- */
+/** A migration rule names a v1alpha1 field and the documents that its content moves to. */
 import { isRecord } from '../../base/record.ts';
 import type { Node } from 'yaml';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -9,14 +7,14 @@ import type { PlainValue } from '../documents-text.ts';
 export interface MigrationRule {
   /** The first minor in which the field's successor exists and Talos' own configs use it. */
   readonly since: TalosMinor;
-  /** The last minor that it is for; all later ones when absent. */
+  /** The last minor that the rule applies to. Default: no limit. */
   readonly until?: TalosMinor;
   readonly path: readonly string[];
   apply(found: FoundField): RuleOutcome;
 }
 
 export interface FoundField {
-  /** As written; moved with its comments. */
+  /** The original YAML node, including its comments. */
   readonly node: Node;
   readonly plain: unknown;
   /** The whole document that has the field. */
@@ -30,7 +28,7 @@ export interface RuleOutcome {
   readonly stays?: true;
 }
 
-/** A part of a document that takes over the content. Parts of the same document come together. */
+/** Fields to write to a new document. Targets for the same document are merged. */
 export interface Target {
   readonly kind: string;
   readonly name?: string;
@@ -62,7 +60,7 @@ export function turned(since: TalosMinor, from: string, turn: (found: FoundField
   };
 }
 
-/** The content of one field may have become several documents, whose names are not known. */
+/** A deletion cannot be migrated: the field may have become several documents with unknown names. */
 const DELETES: RuleOutcome = {
   targets: [],
   notices: [
@@ -75,7 +73,7 @@ export function isDeletion(plain: unknown): boolean {
   return recordOf(plain)['$patch'] === 'delete';
 }
 
-/** There is no successor. */
+/** A rule that only adds a notice, for a field without a successor. */
 export function noted(since: TalosMinor, path: string, notice: string): MigrationRule {
   return { since, path: path.split('.'), apply: () => ({ targets: [], notices: [notice], stays: true }) };
 }
@@ -88,7 +86,7 @@ export function target(kind: string, fields: Readonly<Record<string, Node | Plai
   };
 }
 
-/** For an entry of a list or map that became a document of its own. */
+/** The target for a list or map entry that becomes its own document. */
 export function entryTarget(
   entry: unknown,
   kind: string,
@@ -118,7 +116,7 @@ export function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** A PEM text out of the base64 that the document without kind holds. */
+/** Decodes PEM from the base64 in a v1alpha1 field. */
 export function pemOf(value: unknown): string {
   return Buffer.from(textOf(value), 'base64').toString();
 }

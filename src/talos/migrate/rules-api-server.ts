@@ -1,7 +1,6 @@
 /**
- * Arguments of the API server. 1.14 always gives it structured authentication and authorization, which rule out the arguments for the same:
- * those of OpenID Connect and anonymous requests become a KubeAuthenticationConfig that means the same
- * (kube-apiserver, `pkg/kubeapiserver/options/authentication.go`).
+ * Migrates API server arguments. Talos 1.14 always uses structured authentication and authorization, which conflict with the equivalent flags.
+ * OpenID Connect and anonymous-auth flags become a KubeAuthenticationConfig (kube-apiserver, `pkg/kubeapiserver/options/authentication.go`).
  */
 import { isMap, isScalar, YAMLMap } from 'yaml';
 import type { Node } from 'yaml';
@@ -33,13 +32,13 @@ function apiServerArguments({ node, plain }: FoundField): RuleOutcome {
   };
 }
 
-/** A deletion is for what another layer says: it stays an argument. */
+/** A deletion targets another patch's argument, so it stays in `extraArgs`. */
 function argument(name: string, value: unknown): readonly (readonly [string, readonly string[]])[] {
   if (value === null || isDeletion(value)) return [];
   return [[name, (Array.isArray(value) ? listOf(value) : [value]).map(String)]];
 }
 
-/** The configuration that replaces Talos' own; undefined when that says the same. Names the arguments that it takes over. */
+/** Builds the authentication config, or undefined if Talos' default is equivalent. Adds the consumed arguments to `gone`. */
 function authentication(given: Arguments, gone: Set<string>, notices: string[]): PlainObject | undefined {
   if (given.has('authentication-config'))
     notices.push(
@@ -85,7 +84,7 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
   };
 }
 
-/** Unsaid, it is the issuer, but for e-mail addresses; `-` is none. */
+/** The prefix defaults to the issuer, except for e-mail claims. `-` means no prefix. */
 function usernamePrefix(said: (name: string) => string, issuer: string): string {
   const prefix = said('username-prefix');
   if (prefix === '-') return '';
@@ -97,7 +96,7 @@ function requiredClaim(pair: string): PlainObject {
   return { claim: claim.trim(), requiredValue: value.join('=') };
 }
 
-/** Node and RBAC are in every generated config, and were before; anything else a person has to write. */
+/** Node and RBAC are always in a generated config. The user must migrate any other authorizer. */
 function authorization(given: Arguments, notices: string[]): readonly string[] {
   const names = [...given.keys()].filter((name) => name.startsWith('authorization-'));
   const modes = (given.get('authorization-mode') ?? []).flatMap((text) => text.split(','));
@@ -114,7 +113,7 @@ function isTrue(text: string | undefined): boolean {
   return text !== undefined && /^(1|t|true)$/i.test(text);
 }
 
-/** The arguments that stay arguments, with their comments; undefined when none does. */
+/** The remaining arguments with their comments, or undefined if none remain. */
 export function without(node: Node, gone: ReadonlySet<string>): Node | undefined {
   if (!isMap(node) || gone.size === 0) return node;
   const kept = node.items.filter(({ key }) => !gone.has(String(isScalar(key) ? key.value : key)));

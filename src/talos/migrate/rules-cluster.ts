@@ -1,6 +1,4 @@
-/**
- * What 1.14 moved out of `cluster`: everything about Kubernetes, and discovery.
- */
+/** Migration rules for the Kubernetes and discovery settings that 1.14 moved out of `cluster`. */
 import type { PlainValue } from '../documents-text.ts';
 import {
   deletion,
@@ -139,8 +137,8 @@ function clusterAuthority({ crt, key }: Readonly<Record<string, unknown>>): Targ
 }
 
 /**
- * The providers that Talos made of the older fields, in its order and with its key names. Without one of them the Secrets that it has
- * stored cannot be read; `identity` reads those from before the cluster had a key.
+ * Rebuilds the providers that Talos derived from the old fields, with the same order and key names, so that stored Secrets stay readable.
+ * `identity` reads Secrets from before encryption was enabled.
  */
 function encryption(root: unknown): Target {
   const cluster = recordOf(recordOf(root)['cluster']);
@@ -152,7 +150,7 @@ function encryption(root: unknown): Target {
   return target('KubeEtcdEncryptionConfig', { 'config.resources': [{ providers, resources: ['secrets'] }] });
 }
 
-/** The built-in network is there when its document is. */
+/** Flannel is enabled by the presence of its document. */
 function cni({ flannel, name, urls }: Readonly<Record<string, unknown>>): readonly Target[] {
   if (name === 'none') return [deletion('KubeFlannelCNIConfig')];
   if (name === 'custom') {
@@ -181,7 +179,7 @@ function authorizer(plain: unknown): Target {
 
 /** The generated document taints control planes; a patch takes that away. */
 function scheduling({ plain }: FoundField): RuleOutcome {
-  // On a worker that reads the same patch, the taint would be new.
+  // Do not write the taint explicitly: it would also taint workers that use the same patch.
   if (plain !== true) return { targets: [], notices: ['is dropped: control planes are tainted unless told otherwise'] };
   const taint: PlainValue = { $patch: 'delete' };
   return { targets: [{ kind: 'KubeNodeConfig', fields: [{ path: ['taints', CONTROL_PLANE_TAINT], value: taint }] }] };
@@ -204,7 +202,7 @@ function inlineManifests(manifests: readonly unknown[]): readonly Target[] {
   );
 }
 
-/** As 1.14 takes them. Of two documents with one name only the later would count. */
+/** Makes names valid for 1.14 and unique, because a later document would override one with the same name. */
 function distinct(written: readonly string[]): readonly string[] {
   const taken = new Set<string>();
   return written.map((text, index) => {
@@ -217,7 +215,7 @@ function distinct(written: readonly string[]): readonly string[] {
   });
 }
 
-/** By the file; on GitHub by the project, too, for many have an `install.yaml`, and another patch may name that of another one. */
+/** Names a manifest after its file. GitHub URLs also get the project name, because many projects have an `install.yaml`. */
 function manifestName(url: string): string {
   const path = url.split(/[?#]/)[0] ?? '';
   const project = /^https?:\/\/(?:raw\.githubusercontent|(?:www\.)?github)\.com\/[^/]+\/([^/]+)\/./.exec(path)?.[1];

@@ -15,7 +15,7 @@ export const LINK_RULE: MigrationRule = {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The whole list or nothing: with only half of it as documents, the other half would have no DHCP. */
+/** Migrates all interfaces or none, because any left behind would lose DHCP. */
 function interfaces({ plain }: FoundField): RuleOutcome {
   const devices = listOf(plain).map(recordOf);
   const problem = devices.map(reasonToStay).find((reason) => reason !== undefined);
@@ -155,7 +155,7 @@ function bondFields(bond: Fields): Readonly<Record<string, PlainValue>> {
   return { links: textsOf(bond['interfaces']), ...Object.fromEntries(options) };
 }
 
-/** Among selectors, only an exact hardware address surely means the same as an expression. */
+/** Only a selector with an exact MAC address can be safely converted to an expression. */
 function selectorMatch(device: Fields): string | undefined {
   const selector = recordOf(device['deviceSelector']);
   const { hardwareAddr, permanentAddr, ...others } = selector;

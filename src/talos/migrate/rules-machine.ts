@@ -1,6 +1,4 @@
-/**
- * What 1.14 moved out of `machine`: kernel settings, resolver, kubelet, node registration, installation.
- */
+/** Migration rules for the settings that 1.14 moved out of `machine`: kernel, resolver, kubelet, node registration, installation. */
 import type { PlainValue } from '../documents-text.ts';
 import { diskFieldExpression, diskSizeExpression } from '../disk-field.ts';
 import { diskPathExpression } from '../disk-path.ts';
@@ -63,7 +61,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   { since: '1.14', path: ['machine', 'install'], apply: installation },
 ];
 
-/** Beside `extraMounts` there can be no KubeletConfig: what moved there would be deleted with it. */
+/** Skips the rule if `extraMounts` is set. That field requires deleting the KubeletConfig, which would lose the moved settings. */
 function unlessMounted(rule: MigrationRule): MigrationRule {
   return {
     ...rule,
@@ -74,7 +72,7 @@ function unlessMounted(rule: MigrationRule): MigrationRule {
   };
 }
 
-/** Free-form data out of a YAML tree is plain by its nature. */
+/** Converts free-form YAML data to a PlainValue. */
 export function plainOf(value: unknown): PlainValue {
   if (
     value === null ||
@@ -106,7 +104,7 @@ function hostDnsOff({ plain }: FoundField): RuleOutcome {
   return { targets: [], stays: true, notices: enabled === false && forwardKubeDNSToHost !== false ? [notice] : [] };
 }
 
-/** Talos refuses the other two beside `enabled: false`, and its own document has them on. */
+/** Disabling host DNS must also turn off its two options, which Talos rejects with `enabled: false` and its generated document may set. */
 function hostDns({ node, plain }: FoundField): RuleOutcome {
   const off = { enabled: false, forwardKubeDNSToHost: false, resolveMemberNames: false };
   const isOff = recordOf(plain)['enabled'] === false;
@@ -143,7 +141,7 @@ function podName(pod: unknown): string {
   return textOf(recordOf(recordOf(pod)['metadata'])['name']);
 }
 
-/** The document selects disks by an expression, and must do so: what merely sets an image or arguments cannot be carried over alone. */
+/** UnattendedInstallConfig requires a disk selector, so a patch that only sets the image or arguments cannot be migrated. */
 function installation({ plain }: FoundField): RuleOutcome {
   const { disk, diskSelector, extraKernelArgs, image, legacyBIOSSupport, wipe } = recordOf(plain);
   const notices: string[] = [];
@@ -156,7 +154,7 @@ function installation({ plain }: FoundField): RuleOutcome {
       targets: [],
       stays: true,
       notices: [
-        'stays: UnattendedInstallConfig needs a disk selector that this does not give; write the document with the selector and what is changed here',
+        'stays: UnattendedInstallConfig needs a disk selector that this section does not provide; write the document yourself, with a selector and these settings',
       ],
     };
   }
@@ -184,7 +182,7 @@ const SELECTOR_FIELDS: Readonly<Record<string, string>> = {
 /** Talos adds this to every old selector: without it, loop devices and CD-ROMs match, too. */
 const REAL_DISKS = ['disk.transport != ""', '!disk.readonly', '!disk.cdrom'];
 
-/** Undefined when a part of the selector has no counterpart that surely means the same. */
+/** Returns undefined if any selector field has no exact CEL equivalent. */
 function selectorExpression(selector: Readonly<Record<string, unknown>>): string | undefined {
   const terms: string[] = [];
   for (const [key, value] of Object.entries(selector)) {

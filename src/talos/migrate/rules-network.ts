@@ -1,5 +1,6 @@
 /**
- * What 1.12 and 1.13 moved into documents: hostname, resolver, static hosts, time, registries, KubeSpan, environment.
+ * Migration rules for the settings that 1.12 and 1.13 moved into documents: hostname, resolver, static hosts, time, registries, KubeSpan,
+ * environment.
  */
 import { isMap, isScalar, isSeq, YAMLMap, YAMLSeq } from 'yaml';
 import type { Node } from 'yaml';
@@ -21,7 +22,7 @@ import {
 import type { MigrationRule, Target } from './rule.ts';
 
 export const NETWORK_RULES: readonly MigrationRule[] = [
-  // Before the hostname, so that a given one has the last word about `auto`.
+  // This rule comes first, so that an explicit hostname overrides `auto`.
   turned('1.12', 'machine.features.stableHostname', ({ plain, root }) => [stableHostname(plain !== false, root)]),
   // The generated document says `auto: stable`, which excludes a hostname.
   turned('1.12', 'machine.network.hostname', ({ node }) => [target('HostnameConfig', { auto: 'off', hostname: node })]),
@@ -55,7 +56,7 @@ export const NETWORK_RULES: readonly MigrationRule[] = [
   moved('1.13', 'machine.env', 'EnvironmentConfig', 'variables'),
 ];
 
-/** `auto: off` alone is refused by most releases before 1.13.3: without a name, the document has nothing to say. */
+/** Most releases before 1.13.3 reject `auto: off` without a hostname, so the document is deleted in that case. */
 function stableHostname(isOn: boolean, root: unknown): Target {
   if (isOn) return target('HostnameConfig', { auto: 'stable' });
   const { network } = recordOf(recordOf(root)['machine']);
@@ -113,7 +114,7 @@ function registries(node: Node): readonly Target[] {
   return node.items.flatMap(({ key, value }) => {
     const host = isScalar(key) ? String(key.value) : '';
     const auth = isMap(value) ? value.get('auth') : undefined;
-    // As written: a password may look like a number.
+    // Keep the original scalars, because a password may look like a number.
     const credentials = (isMap(auth) ? auth.items : []).flatMap(({ key: name, value: text }) =>
       isScalar(name) && isScalar(text) && text.value !== null ? [[String(name.value), text] as const] : [],
     );

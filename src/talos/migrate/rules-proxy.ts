@@ -1,6 +1,6 @@
 /**
- * Arguments of kube-proxy. From 1.14 on it is started with a configuration file, beside which it ignores the arguments that have a field
- * there. The usual ones become those fields (kube-proxy, `cmd/kube-proxy/app/options.go`).
+ * Migrates common kube-proxy arguments to config fields. From Talos 1.14 on, kube-proxy has a config file and ignores the equivalent arguments
+ * (kube-proxy, `cmd/kube-proxy/app/options.go`).
  */
 import type { PlainValue } from '../documents-text.ts';
 import { recordOf, target } from './rule.ts';
@@ -33,7 +33,7 @@ const FIELDS: ReadonlyMap<string, readonly [path: string, convert: Convert]> = n
 function proxyArguments({ node, plain }: FoundField): RuleOutcome {
   const carried = Object.entries(recordOf(plain)).flatMap(([name, value]) => {
     const [path, convert] = FIELDS.get(name) ?? [];
-    // A deletion is for what another layer says, and a list has no single value.
+    // Skip deletions, which target another patch, and lists, which have no single value.
     if (convert === undefined || typeof value === 'object') return [];
     return [{ name, path: `config.${path}`, value: convert(String(value)) }];
   });

@@ -1,6 +1,4 @@
-/**
- * Takes fields out of a YAML text without touching the rest of it: a person wrote its comments, quotes and spacing.
- */
+/** Removes fields from YAML text while preserving the user's comments, quotes and spacing. */
 import { isMap } from 'yaml';
 import type { Document, Node, Pair, ParsedNode, YAMLMap } from 'yaml';
 
@@ -39,10 +37,7 @@ export function leadingComment(source: string, pair: FoundPair['pair']): string 
   return comments.length === 0 ? undefined : comments.join('\n');
 }
 
-/**
- * The text without the pairs, and without maps that become empty by it. Where a pair is in braces, the whole document is written anew,
- * which keeps comments but not spacing.
- */
+/** Removes the pairs, and any maps left empty. If a pair is in a flow map, the document is reformatted, which keeps comments but not spacing. */
 export function withoutPairs(source: string, document: Document.Parsed, found: readonly FoundPair[]): string {
   if (found.some(({ parents }) => parents.some((parent) => parent.flow === true))) {
     for (const one of found) removeFromTree(one);
@@ -57,7 +52,7 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
   return text.replace(/\n\n+$/, '\n');
 }
 
-/** The given pairs, and those that go because everything in them does. */
+/** The given pairs, plus the parents that their removal leaves empty. */
 export function goneWith(found: readonly FoundPair[]): ReadonlySet<FoundPair['pair']> {
   const gone = new Set(found.map(({ pair }) => pair));
   const chains = found.map(chainOf);
@@ -70,7 +65,7 @@ export function goneWith(found: readonly FoundPair[]): ReadonlySet<FoundPair['pa
   return gone;
 }
 
-/** The pairs on the way to a pair, from the outside, itself last. */
+/** The pair's ancestors, outermost first, followed by the pair itself. */
 export function chainOf({ pair, parents }: FoundPair): readonly FoundPair['pair'][] {
   const holders = parents
     .slice(1)
@@ -108,7 +103,10 @@ function linesOf(source: string, pair: FoundPair['pair']): readonly [start: numb
   return [start, lineEndAfter(source, endOf(source, pair), indent)];
 }
 
-/** Behind the last character of the value, or of the key: the range of an empty value, and of a map that ends with one, reaches into the next line. */
+/**
+ * The offset after the value, or after the key if the value is empty. The parser's range for a trailing empty value extends into the next
+ * line.
+ */
 function endOf(source: string, pair: FoundPair['pair']): number {
   const value: Node | null = pair.value;
   const [from, to] = value?.range ?? [0, 0];
@@ -116,7 +114,7 @@ function endOf(source: string, pair: FoundPair['pair']): number {
   return written === '' ? pair.key.range[1] : from + written.length;
 }
 
-/** With the comment lines that are indented deeper than the key: they belong to it. */
+/** The end of the line, extended over following comments that are indented deeper than the key. */
 function lineEndAfter(source: string, position: number, indent: string): number {
   let end = source.indexOf('\n', position) + 1;
   while (end > 0 && new RegExp(`${indent} +#`, 'y').test(source.slice(end))) end = source.indexOf('\n', end) + 1;

@@ -1,7 +1,6 @@
 /**
- * A whole config instead of a patch: nothing generated is merged into it, so its documents must say themselves what the fields implied.
- * Without that 1.14 takes Flannel and the control plane's taint away, and gives the API server neither authorizers nor an authentication config
- * that it can read.
+ * Migration of a full config. Unlike a patch, it gets no generated defaults, so its documents must state what the old fields implied.
+ * Otherwise 1.14 drops Flannel and the control-plane taint, and the API server has no authorizers or readable authentication config.
  */
 import { ANONYMOUS_HEALTH_CHECKS, CONTROL_PLANE_LABEL } from '../generate/policies.ts';
 import { objectionsTo } from '../validate/validate.ts';
@@ -22,7 +21,7 @@ export function refusedDocuments(config: string, talos: string): ReadonlyMap<str
   );
 }
 
-/** `kinds` are the documents that took something over: a field that stays implies what it always did. */
+/** Adds defaults for the migrated document `kinds`. Fields that stay in v1alpha1 keep their implicit defaults. */
 export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): readonly Target[] {
   const { machine, cluster } = recordOf(plain);
   if (textOf(recordOf(machine)['type']) === 'worker') return [];
@@ -44,14 +43,14 @@ export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): re
   ];
 }
 
-/** The label has dots in its name: no path in words. */
+/** The label contains dots, so it cannot use the dotted paths of `target`. */
 function nodeRegistration(isOpen: boolean): Target {
   const fields: TargetField[] = [{ path: ['labels', CONTROL_PLANE_LABEL], value: '' }];
   if (!isOpen) fields.push({ path: ['taints', CONTROL_PLANE_LABEL], value: 'NoSchedule' });
   return { kind: 'KubeNodeConfig', fields };
 }
 
-/** There is nothing to delete from: what is not written is not there. */
+/** True for a deletion, which is meaningless in a full config. */
 export function isForPatches({ value }: TargetField): boolean {
   return isDeletion(value);
 }

@@ -21,7 +21,7 @@ export interface DeleteContext {
 export interface DeleteTarget {
   /** The rest of the path. */
   readonly path: readonly string[];
-  /** The whole way, for messages. */
+  /** The full path, for messages. */
   readonly whole: string;
   readonly key: string;
   readonly value: string;
@@ -35,7 +35,7 @@ export function deleteFromStruct(
 ): GoStruct {
   const [step = '', ...rest] = target.path;
   if (shape.rest !== undefined && shape.fields.length === 0) {
-    // The map inside is an inline field, which is looked into from 1.12 on.
+    // The map is an inline field, which Talos searches only from 1.12 on.
     if (!isAtLeastMinor(context.minor, '1.12')) throw lookupFailed(target);
     return {
       kind: 'struct',
@@ -135,7 +135,7 @@ function elementShape(element: TypeRef, context: DeleteContext): TypeShape | und
   return shape.ownFormat ? undefined : shape;
 }
 
-/** The text by which Go compares: of strings, and from 1.12 on of everything that can print itself. */
+/** The text that Go compares: a string's value or, from 1.12 on, the result of `String()`. */
 function textOf(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
   if (type.kind === 'scalar' && type.name === 'string') return typeof value === 'string' ? value : '';
   if (!isAtLeastMinor(context.minor, '1.12')) return undefined;
@@ -143,7 +143,7 @@ function textOf(type: TypeRef, value: GoValue, context: DeleteContext): string |
   return printed(type, value, context);
 }
 
-/** Talos asks a pointer that is not set for its text, and crashes, when what it would point to can print itself. */
+/** Talos crashes by calling `String()` on a nil pointer, if the type has that method. */
 function printedNil(type: TypeRef, context: DeleteContext): undefined {
   if (type.kind === 'named' && canPrint(type.name, context)) throw crashed();
   return undefined;
@@ -177,11 +177,11 @@ function printed(type: TypeRef, value: GoValue, context: DeleteContext): string 
   if (name === 'PortRange') return typeof value === 'string' && value !== '' ? value : '0-0';
   const written = writeOwn({ name: type.name, shape, minor: context.minor }, value);
   if (written.kind === 'seq' || written.kind === 'map') return undefined;
-  // Empty addresses print themselves in words.
+  // Go prints an empty address as text such as `invalid IP`.
   return written.text === '' ? EMPTY_TEXTS[name] : written.text;
 }
 
-/** They have their own text in YAML, but no `String` method. */
+/** Types with a custom YAML format but no `String` method. */
 const WITHOUT_TEXT: ReadonlySet<string> = new Set([
   'ByteSize',
   'Size',

@@ -1,6 +1,4 @@
-/**
- * Lists in which a patch repeated what was already there: the mark of a patch that was applied twice.
- */
+/** Finds list elements that a patch duplicated, which suggests that it was applied twice. */
 import type { GoStruct, GoValue } from '../values/value.ts';
 import type { PatchedDocument } from './strategic.ts';
 import { isSame } from './strategic.ts';
@@ -12,7 +10,7 @@ export function repeatedElements(
 ): readonly string[] {
   const paths: string[] = [];
   for (const [index, document] of after.entries()) {
-    // Untouched documents are the same objects, mostly at the same place.
+    // Untouched documents keep their identity, and usually their index.
     if (document.kind !== 'typed' || before[index] === document || before.includes(document)) continue;
     const old = before.find((other) => isSame(other, document));
     const root =
@@ -27,7 +25,7 @@ export function repeatedElements(
 function compareStructs(before: GoStruct | undefined, after: GoStruct, path: readonly string[], paths: string[]): void {
   for (const [key, value] of after.fields) {
     const old = before?.fields.get(key);
-    // Most values are the same object as before: for these not even a path is made.
+    // Most values are unchanged, so skip them before allocating a path.
     if (old !== value) compareValues(old, value, [...path, key], paths);
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Finds every `$patch: delete` in a patch document and takes it out of the tree: what is left is merged, what was found is
- * deleted (`configloader/internal/decoder/delete.go`).
- */
+/** Separates the `$patch: delete` directives of a patch document from the content to merge (`configloader/internal/decoder/delete.go`). */
 import { IchorError } from '../../base/errors.ts';
 import { entryOf, followed } from '../yaml/node.ts';
 import type { MapEntry, MapNode, SequenceNode, YamlNode } from '../yaml/node.ts';
@@ -9,14 +6,14 @@ import type { MapEntry, MapNode, SequenceNode, YamlNode } from '../yaml/node.ts'
 /** The meaning of one `$patch: delete`. */
 export interface DeleteSelector {
   readonly kind: 'selector';
-  /** Empty for a whole document. Places in lists are `[0]` and so on. */
+  /** Empty for a whole document. List indexes are written as `[0]`. */
   readonly path: readonly string[];
   readonly apiVersion: string;
   /** `v1alpha1` for the document without kind. */
   readonly documentKind: string;
   /** Empty when the patch names none. */
   readonly name: string;
-  /** For an element of a list: the key and value by which it is found. */
+  /** The key and value that identify a list element. */
   readonly key: string;
   readonly value: string;
 }
@@ -48,7 +45,7 @@ class Search {
     });
   }
 
-  /** Undefined when the node goes away. `replace` shows the tree so far to the search: selectors read their document from it. */
+  /** Returns undefined if the node is removed. `replace` keeps the root up to date, because selectors read their document's identity from it. */
   #visit(
     node: YamlNode,
     path: readonly string[],
@@ -119,8 +116,8 @@ class Search {
       this.found.push(this.#selector(path, keyText(first), scalarText(first.value)));
       return;
     }
-    // Talos' own search crashes there, and takes the patch for no patch.
-    if (path.includes('')) throw refused('a key on the way to a $patch: delete is empty or no text');
+    // Talos crashes on an empty key, and then treats the patch as invalid.
+    if (path.includes('')) throw refused('a parent key is empty or not a string');
     if (path.some((step) => step.startsWith('[')))
       throw refused(`a key inside a list element cannot be deleted (${path.join('.')})`);
     this.found.push(this.#selector(path, '', ''));
@@ -150,7 +147,7 @@ class Search {
   }
 }
 
-/** Where the search would look: not behind references. */
+/** Like the search itself, this does not follow aliases. */
 function holdsDelete(node: YamlNode): boolean {
   if (node.kind === 'seq') return node.items.some(holdsDelete);
   return (

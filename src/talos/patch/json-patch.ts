@@ -1,20 +1,17 @@
-/**
- * RFC 6902 patches as Talos applies them (`evanphx/json-patch`): `replace` of a missing key sets it, negative places count from
- * the end.
- */
+/** RFC 6902 patches as Talos applies them (`evanphx/json-patch`): `replace` of a missing key sets it, and negative indexes count from the end. */
 import { IchorError } from '../../base/errors.ts';
 import type { JsonArray, JsonObject, JsonValue } from './json-value.ts';
 import { PatchRefused } from './refusal.ts';
 
 export interface JsonOperation {
   readonly op: string;
-  /** Undefined when absent or no text. */
+  /** Undefined if absent or not a string. */
   readonly path: string | undefined;
   readonly from: string | undefined;
   readonly value: JsonValue;
   /** `nil` is null in JSON: it is treated nearly like an absent value, while null in YAML is a value. */
   readonly given: 'value' | 'nil' | 'absent';
-  /** Read from JSON: its texts are compared letter by letter, escapes included. */
+  /** True if parsed from JSON. Strings are then compared literally, including escapes. */
   readonly isJson: boolean;
 }
 
@@ -129,7 +126,7 @@ function stepsOf(path: string): string[] {
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 
-/** Undefined on the way when there is nothing or a place does not exist. */
+/** Returns undefined if the key or index does not exist. */
 function child(parent: Container, step: string): JsonValue | undefined {
   if (parent.kind === 'object') return parent.entries.get(step);
   const index = indexOf(step);
@@ -142,7 +139,7 @@ function elementAt(parent: JsonArray, key: string): JsonValue {
     index === undefined || index >= parent.items.length || index < -parent.items.length
       ? undefined
       : parent.items.at(index);
-  if (item === undefined) throw failed(`the list has no place ${key}`);
+  if (item === undefined) throw failed(`the list has no index ${key}`);
   return item;
 }
 
@@ -151,7 +148,7 @@ function added(parent: Container, key: string, value: JsonValue): Container {
   if (key === '-') return { kind: 'array', items: [...parent.items, value] };
   const size = parent.items.length + 1;
   const index = indexOf(key);
-  if (index === undefined || index >= size || index < -size) throw failed(`the list has no place ${key}`);
+  if (index === undefined || index >= size || index < -size) throw failed(`the list has no index ${key}`);
   return { kind: 'array', items: parent.items.toSpliced(index < 0 ? index + size : index, 0, value) };
 }
 
@@ -181,7 +178,7 @@ function isContainer(value: JsonValue | undefined): value is Container {
   return typeof value === 'object' && value !== null && value.kind !== 'number';
 }
 
-/** Go writes these letters of the document as escapes; people who write JSON by hand do not. */
+/** Go escapes these characters in the document, but hand-written JSON patches do not. */
 const ESCAPED = /[<>&\u2028\u2029]/;
 
 function isEqual(left: JsonValue, right: JsonValue, isJson: boolean): boolean {

@@ -1,6 +1,6 @@
 /**
- * JSON values with the text of their numbers, read from JSON and from YAML as the tools inside Talos' JSON patcher read it
- * (yaml.v2: YAML 1.1 booleans included).
+ * JSON values that keep the spelling of their numbers. They are parsed from JSON or YAML as Talos' JSON patcher does (yaml.v2, with YAML 1.1
+ * booleans).
  */
 import { IchorError } from '../../base/errors.ts';
 import { resolvePlain } from '../yaml/scalar.ts';
@@ -32,7 +32,7 @@ export function parseJson(text: string): JsonValue | undefined {
   } catch {
     return undefined;
   }
-  // `JSON.parse` forgets how numbers were written, so that each is wrapped before.
+  // Wrap each number first, because `JSON.parse` loses its spelling.
   const wrapped = text.replace(/"(?:[^"\\]|\\.)*"|-?[0-9][-+.0-9eE]*/gs, (token) =>
     token.startsWith('"') ? token : `{"${NUMBER}":"${token}"}`,
   );
@@ -72,7 +72,7 @@ interface Reading {
   readonly key: (node: ScalarNode, value: JsonValue) => string | undefined;
 }
 
-/** As yaml.v2 with its way to JSON. */
+/** Matches yaml.v2's conversion to JSON. */
 const YAML_11: Reading = {
   scalar: yaml11Scalar,
   key(_node, value) {
@@ -82,7 +82,7 @@ const YAML_11: Reading = {
   },
 };
 
-/** As yaml v3 and v4 read free-form data, which Go's JSON writes only when all keys are texts. */
+/** Matches yaml v3 and v4. Go's JSON encoder then requires string keys. */
 const YAML_12: Reading = {
   scalar: yaml12Scalar,
   key: ({ resolved, text }) => (resolved.kind === 'str' || resolved.kind === 'merge' ? text : undefined),
@@ -102,7 +102,7 @@ function fromNode(node: YamlNode, reading: Reading): JsonValue {
 }
 
 function noKey({ at }: YamlNode): IchorError {
-  return new IchorError('invalid-input', `line ${at.line}: JSON knows no such key: write it as a text, in quotes`);
+  return new IchorError('invalid-input', `line ${at.line}: JSON keys must be strings, so put this key in quotes`);
 }
 
 function yaml11Scalar(node: ScalarNode): JsonValue {
@@ -130,13 +130,13 @@ function yaml12Scalar({ resolved, text }: ScalarNode): JsonValue {
   }
 }
 
-/** Go's `encoding/json`: like JavaScript's, but for the width of exponents. Infinity and NaN cannot be said. */
+/** Formats like Go's `encoding/json`, which differs from JavaScript only in exponent width. Rejects Infinity and NaN. */
 function jsonFloat(value: number): string {
-  if (!Number.isFinite(value)) throw new IchorError('invalid-input', `JSON cannot say the number ${value}`);
+  if (!Number.isFinite(value)) throw new IchorError('invalid-input', `JSON cannot represent the number ${value}`);
   return Object.is(value, -0) ? '-0' : String(value).replace(/e([-+])(\d)$/, 'e$10$2');
 }
 
-/** Whether a text that is written plain would be read as something else by yaml.v2. */
+/** True if yaml.v2 reads the unquoted text as a string. */
 export function isYaml11Text(text: string): boolean {
   if (/^(?:y|Y|yes|Yes|YES|on|On|ON|n|N|no|No|NO|off|Off|OFF)$/.test(text)) return false;
   const { kind } = resolvePlain(text);

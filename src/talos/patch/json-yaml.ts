@@ -16,7 +16,7 @@ export function yamlOfJson(value: JsonValue): string {
 }
 
 interface Writer {
-  /** The last one is being written. */
+  /** The output lines. The last one is still being written. */
   readonly lines: string[];
   readonly indent: number;
 }
@@ -54,7 +54,7 @@ function writeKey(writer: Writer, key: string): void {
   append(writer, `${text}:`);
 }
 
-/** A list in a map begins at the column of its key; one in a list, two further. */
+/** A list in a map starts at its key's column. A nested list is indented by two. */
 function writeItems(writer: Writer, items: readonly JsonValue[], place: Nesting): void {
   const inner = place === 'list' ? { ...writer, indent: writer.indent + 2 } : writer;
   if (place === 'list') append(writer, ' ');
@@ -94,7 +94,7 @@ function writeFolded(writer: Writer, text: string, escaped: (character: string) 
   let isAfterSpace = false;
   for (const [index, character] of characters.entries()) {
     if (character !== ' ') {
-      // These two count as line breaks that are written unchanged.
+      // U+2028 and U+2029 count as line breaks, but are written unchanged.
       if (isSeparator(characters[index - 1]) && !isSeparator(character)) append(writer, ' '.repeat(writer.indent));
       append(writer, escaped(character));
       isAfterSpace = false;

@@ -39,13 +39,13 @@ export function loadPatch(text: string, context: ReadContext): LoadedPatch {
   throw strategicError;
 }
 
-/** JSON patches that follow one another are applied as one; undefined for others. */
+/** Joins two consecutive JSON patches. Undefined if either is a strategic merge. */
 export function joinPatches(first: LoadedPatch, next: LoadedPatch): LoadedPatch | undefined {
   if (first.kind !== 'json' || next.kind !== 'json') return undefined;
   return { kind: 'json', operations: [...first.operations, ...next.operations] };
 }
 
-/** Plain documents and fragments of the one without kind, as if they had been written in a text of their own. */
+/** Builds a patch from plain documents and v1alpha1 fragments, without going through text. */
 export function composePatch(fragments: readonly unknown[], context: ReadContext): LoadedPatch {
   return { kind: 'strategic', parts: partsOf(fragments.map(nodeOf), context) };
 }
@@ -68,7 +68,7 @@ function partsOf(documents: readonly YamlNode[], context: ReadContext): readonly
   return inOrder(parts, context);
 }
 
-/** Deletions from the document without kind come first. Before 1.14 that document comes first too; it and the others are checked. */
+/** Puts v1alpha1 deletions first. Before 1.14 the v1alpha1 document comes next, and the set of documents is validated. */
 function inOrder(parts: readonly PatchPart[], context: ReadContext): readonly PatchPart[] {
   if (parts.length === 1) return parts;
   const isEarly = (part: PatchPart): boolean => part.kind === 'selector' && part.documentKind === 'v1alpha1';
@@ -83,7 +83,7 @@ function inOrder(parts: readonly PatchPart[], context: ReadContext): readonly Pa
   return [...early, ...others.filter(isLegacy), ...others.filter((part) => !isLegacy(part))];
 }
 
-/** Undefined when the text is no list of maps. */
+/** Undefined if the text is not a list of maps. */
 function operationsOfYaml(text: string, context: ReadContext): readonly JsonOperation[] | undefined {
   let root: YamlNode | undefined;
   try {

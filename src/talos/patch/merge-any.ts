@@ -1,6 +1,4 @@
-/**
- * Merges free-form data (`map[string]any` in Talos): by key, of equal types only.
- */
+/** Merges free-form data (`map[string]any` in Talos) by key. Both values must have the same type. */
 import type { GoValue } from '../values/value.ts';
 import { isPlainlyZero } from '../values/zero.ts';
 import { PatchRefused } from './refusal.ts';

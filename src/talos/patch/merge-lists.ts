@@ -9,7 +9,7 @@ import { isList, isStruct } from '../values/value.ts';
 import type { MergePlace } from './merge-place.ts';
 import { PatchRefused } from './refusal.ts';
 
-/** Whether the element of the left list is the one that an element of the right list means. */
+/** True if two list elements have the same merge key. */
 type IsSame = (left: GoStruct, right: GoStruct) => boolean;
 
 const RULES: ReadonlyMap<string, IsSame> = new Map([
@@ -45,7 +45,7 @@ export function mergeKeyedList(
   const before = isList(left) ? left.items : [];
   const merged = [...before];
   for (const item of right.items) {
-    // Rules are looked up among the ones that were there before, last first; the others also among those just added.
+    // Image verification rules match only the original elements, last first. Other lists also match elements just added.
     const at = isReplacing
       ? before.findLastIndex((rule) => isSamePair(rule, item, isSame))
       : findSame(merged, item, isSame, place);
@@ -81,7 +81,7 @@ function byField(key: string, zero: GoValue): IsSame {
   return (left, right) => (left.fields.get(key) ?? zero) === (right.fields.get(key) ?? zero);
 }
 
-/** By name; without one, by a selector all of whose fields are equal. */
+/** Matches interfaces by name or, without a name, by identical selectors. */
 function isSameInterface(left: GoStruct, right: GoStruct): boolean {
   const name = right.fields.get('interface') ?? '';
   if (name !== '') return left.fields.get('interface') === name;

@@ -1,6 +1,6 @@
 /**
- * Merges that were made before: nodes of one class hold the same values and get the same patches, so that most of their merges are the
- * same one. Values never change, and the result is the same object again, whose written form is known as well.
+ * Caches merges, because nodes of one class repeat most of them. Values are immutable, so a hit returns the same object, whose encoded form is
+ * also cached.
  */
 import type { FieldShape } from '../documents/tables.ts';
 import type { SharedValues } from '../values/shared-values.ts';
@@ -14,7 +14,7 @@ export class MergeMemo {
     this.#shared = shared;
   }
 
-  /** The merge of two values of a field, which must depend on nothing else. */
+  /** Returns the cached result, or calls `merge`, which must depend only on the field and the two values. */
   merged(field: FieldShape, left: GoValue, right: GoValue, merge: () => GoValue): GoValue {
     if (!isComposite(right) || !this.#shared.has(right) || !this.#shared.has(left)) return merge();
     const results = inner(inner(this.#known, field), right);

@@ -1,5 +1,6 @@
 /**
- * How values with their own text merge: sizes and selectors even by what they do not say, URLs part by part, the others whole.
+ * Merge rules for types with a custom format. Sizes and selectors are overwritten even by unset values, URLs merge by component, and the rest
+ * are replaced whole.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { OwnType } from '../values/own-format.ts';
@@ -27,7 +28,7 @@ export function mergeOwn(type: OwnType, left: GoValue, right: GoValue, place: Me
     case 'Addr':
     case 'Prefix':
     case 'AddrPort':
-      // Only 1.14 has a rule for them; before, Go's reflection cannot set what is inside.
+      // Only 1.14 can merge addresses. Earlier versions fail, because reflection cannot set their private fields.
       if (!isAtLeastMinor(type.minor, '1.14') && !type.shape.ownMerge) throw notMergeable(place, 'an address');
       return isZeroOwn(type, right) ? left : right;
     default:

@@ -10,19 +10,19 @@ import { PatchRefused } from './refusal.ts';
 export interface MergeContext {
   readonly minor: TalosMinor;
   readonly table: DocumentTable;
-  /** For the spec's own patches: selectors and sizes that a patch does not mention stay. Talos loses them. */
+  /** Keeps selectors and sizes that a patch omits, which Talos would drop. Used for the spec's patches. */
   readonly keepsSelectors: boolean;
   readonly quiet: QuietTypes;
-  /** Only where nothing can be lost: a remembered merge would not report the loss again. */
+  /** Set only if no value can be lost, because a cached merge would not report the loss again. */
   readonly memo?: MergeMemo;
   /** Called for every value that Talos' rules lose although the patch does not mention it. */
   lost(path: readonly string[]): void;
 }
 
-/** The place of a merge: the path for messages, and the rules that the surrounding values set. */
+/** The current position in a merge: the path for messages, and the rules inherited from the parent. */
 export interface MergePlace {
   readonly path: readonly string[];
-  /** The right side wins whole. */
+  /** The right side replaces the left entirely. */
   readonly replaces: boolean;
   /** The value is behind a Go pointer: it overrides even when it is zero. */
   readonly overwrites: boolean;

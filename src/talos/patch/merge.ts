@@ -17,7 +17,7 @@ function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePl
     case 'pointer': {
       if (right === null) return left;
       if (left === null) return right;
-      // 1.11 lets a zero behind a pointer pass unnoticed.
+      // Talos 1.11 ignores a zero value behind a pointer.
       return mergeValue(type.of, left, right, { ...place, overwrites: isAtLeastMinor(place.context.minor, '1.12') });
     }
     case 'list':
@@ -45,10 +45,10 @@ export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, p
     fields.set(field.key, merged);
   }
   if (right.unknown === undefined && left.unknown === undefined) {
-    // Without a change it stays the same object: its written form is known already, and comparing it costs nothing.
+    // Return the same object if unchanged, so that its cached encoding is reused and comparison is free.
     return fields === undefined ? left : { ...left, fields };
   }
-  // A key is typed or carried through, never both: the later value decides.
+  // A key is either typed or unknown, never both. The right side decides.
   const carried = new Map([...(left.unknown ?? [])].filter(([key]) => !right.fields.has(key)));
   const typed = new Map([...(fields ?? left.fields)].filter(([key]) => right.unknown?.has(key) !== true));
   const unknown = mergeUnknown(carried, right.unknown ?? new Map());
@@ -66,7 +66,7 @@ function mergeUnknown(left: GoMap['entries'], right: GoMap['entries']): GoMap['e
   return merged;
 }
 
-/** Undefined when nothing can change. Some structs are visited even when neither side has them: they cannot be merged at all. */
+/** Returns undefined if nothing changes. Unmergeable types are visited even when unset on both sides, so that they are rejected. */
 function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: MergePlace): GoValue | undefined {
   const rightValue = right.fields.get(field.key);
   const leftValue = left.fields.get(field.key);
@@ -87,7 +87,7 @@ function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: M
   return isUnset ? undefined : merged;
 }
 
-/** Types of which a right side that does not mention them leaves the left as it is: a nil, and a zero that is no `false`. */
+/** True if omitting a field of this type keeps the left value: nil-able types, and scalars other than bool. */
 function staysWithout(type: TypeRef): boolean {
   return type.kind === 'scalar' ? type.name !== 'bool' : type.kind !== 'named';
 }

@@ -35,7 +35,7 @@ export interface PatchWarning {
    * `unloadable`: the result is printed, but Talos cannot load it.
    */
   readonly kind: 'lost' | 'repeated' | 'unloadable';
-  /** Where in the config: `UserVolumeConfig data.provisioning.minSize`. */
+  /** The config path, such as `UserVolumeConfig data.provisioning.minSize`. */
   readonly path: string;
   readonly message: string;
 }
@@ -44,8 +44,8 @@ export interface PatchOptions {
   /** Keeps disk selectors and sizes that a patch does not mention, instead of losing them as Talos does. */
   readonly keepSelectors?: boolean;
   /**
-   * As `talosctl gen config` does it: the result is read again as a config and written anew. So the result of a JSON patch is refused when
-   * Talos does not know it, and has Talos' order. `talosctl machineconfig patch` prints the result of such a patch without this.
+   * Reloads and re-encodes the result, as `talosctl gen config` does. The output of a JSON patch is then validated and put in Talos' key
+   * order. `talosctl machineconfig patch` skips this step.
    */
   readonly readsResult?: boolean;
 }
@@ -79,14 +79,14 @@ export interface PatchedConfig {
 export interface Patcher {
   readonly context: ReadContext;
   load(text: string): LoadedPatch;
-  /** A patch of plain documents and of fragments of the one without kind. */
+  /** Builds a patch from plain documents and v1alpha1 fragments. */
   compose(fragments: readonly unknown[]): LoadedPatch;
   apply(documents: readonly ConfigDocument[], patch: LoadedPatch): PatchedConfig;
-  /** Composed patches one after another, as `apply` does, but without warnings. */
+  /** Applies composed patches in order, like `apply` but without warnings. */
   lay(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly ConfigDocument[];
 }
 
-/** `talos` is a version or minor; a refusal, of any of the three, is a `PatchRefused`. */
+/** `talos` is a version or minor. The patcher's methods throw `PatchRefused`. */
 export function createPatcher(talos: string, options: PatcherOptions = {}): Patcher {
   const context = contextFor(talos);
   const run = new PatchRun(context, mergingFor(context, options));
@@ -121,7 +121,7 @@ export function patchConfig(
   return { text: result, warnings: run.warnings, notices: noticesOf(result, talos) };
 }
 
-/** As `patchConfig`, on structures. */
+/** Like `patchConfig`, but takes and returns documents instead of text. */
 export function applyPatches(
   documents: readonly Document[],
   patches: readonly string[],
@@ -179,10 +179,10 @@ class PatchRun {
   readonly warnings: PatchWarning[] = [];
   readonly #context: StrategicContext;
   /** The patch that each document came from, to name it when a later patch cannot be applied because of the document. */
-  readonly #brought = new Map<string, string>();
+  readonly #addedBy = new Map<string, string>();
 
-  /** Lists of documents that are allowed together, in their order. */
-  readonly #standing = new WeakSet<readonly PatchedDocument[]>();
+  /** Document lists that are already validated and ordered. */
+  readonly #validated = new WeakSet<readonly PatchedDocument[]>();
 
   constructor(context: ReadContext, merging: Merging) {
     this.#context = { ...context, merging: { ...merging, lost: (path) => this.#warnLost(path.join('.')) } };
@@ -198,7 +198,7 @@ class PatchRun {
     for (const document of documents) {
       if (before.includes(document)) continue;
       const title = titleOf(document);
-      if (!before.some((other) => titleOf(other) === title)) this.#brought.set(title, name);
+      if (!before.some((other) => titleOf(other) === title)) this.#addedBy.set(title, name);
     }
     this.#warnRepeated(before, documents);
     return { kind: 'documents', documents };
@@ -213,14 +213,14 @@ class PatchRun {
     return this.#assembled(documents, merged);
   }
 
-  /** A list that was allowed before is still allowed when only the document without kind has changed: most patches are about that one. */
+  /** Skips revalidation if only the v1alpha1 document changed, as with most patches. */
   #assembled(before: readonly PatchedDocument[], merged: readonly PatchedDocument[]): readonly PatchedDocument[] {
     const stands =
-      this.#standing.has(before) &&
+      this.#validated.has(before) &&
       merged.length === before.length &&
       merged.every((document, index) => document === before[index] || isLegacy(document, before[index]));
     const documents = stands ? merged : assembled(merged, this.#context);
-    this.#standing.add(documents);
+    this.#validated.add(documents);
     return documents;
   }
 
@@ -243,7 +243,7 @@ class PatchRun {
     return texts.join('---\n');
   }
 
-  /** Structures cannot hold the empty document that Talos would leave. */
+  /** Throws for the empty document that Talos leaves after an unmatched delete, which has no typed form. */
   finish(state: State): readonly ConfigDocument[] {
     const documents = state.kind === 'documents' ? state.documents : this.read(state.text);
     if (documents.every(isConfig)) return documents;
@@ -276,11 +276,11 @@ class PatchRun {
     return yamlOfJson(applyJsonPatch(jsonOfYaml11(root), operations));
   }
 
-  /** The result of the earlier steps counts, not the config that they began with. */
+  /** The error for a JSON patch on several documents, including any added by earlier patches. */
   #severalDocuments(text: string, count: number): IchorError {
-    const patches = [...new Set(this.#brought.values())];
-    const brought = [...this.#brought].map(([title, name]) => `${title} (${name})`).join(', ');
-    const own = count - this.#brought.size;
+    const patches = [...new Set(this.#addedBy.values())];
+    const brought = [...this.#addedBy].map(([title, name]) => `${title} (${name})`).join(', ');
+    const own = count - this.#addedBy.size;
     const why =
       own <= 1 && brought !== '' ? `the patches before have added ${brought}` : `the config holds ${count} documents`;
     const order = own <= 1 && brought !== '' ? `Give it before ${patches[0] ?? ''}, or write it` : 'Write it';
@@ -320,7 +320,7 @@ class PatchRun {
   }
 }
 
-/** A refusal names the one of several patches that caused it. */
+/** Prefixes an error with the patch's name, if there are several patches. */
 function named<Result>(name: string, step: () => Result): Result {
   try {
     return step();

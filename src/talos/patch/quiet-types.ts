@@ -1,6 +1,6 @@
 /**
- * Which types can be merged without any effect when neither side has a value: nearly all, so that a merge need not visit unset values. A
- * few cannot be merged at all, and are refused even then.
+ * Finds the "quiet" types, which a merge can skip if both sides are unset. Nearly all are quiet. A few unmergeable types are rejected even
+ * then.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -8,7 +8,7 @@ import type { DocumentTable, TypeRef, TypeShape } from '../documents/tables.ts';
 import { shapeNamed } from '../values/read.ts';
 import { isKeyedList } from './merge-lists.ts';
 
-/** Answers are kept: a merge asks for the same few types over and over. */
+/** Caches its results, because merges ask about the same few types repeatedly. */
 export class QuietTypes {
   readonly #minor: TalosMinor;
   readonly #table: DocumentTable;
@@ -23,7 +23,7 @@ export class QuietTypes {
     if (type.kind !== 'named') return true;
     const known = this.#known.get(type.name);
     if (known !== undefined) return known;
-    // A type that contains itself is as quiet as the rest of it.
+    // Assume true first, to handle recursive types.
     this.#known.set(type.name, true);
     const answer = this.#isQuietShape(type.name, shapeNamed(type.name, this.#table));
     this.#known.set(type.name, answer);

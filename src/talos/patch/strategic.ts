@@ -1,6 +1,6 @@
 /**
- * Strategic merge of a patch's documents into a config's (`configpatcher.StrategicMerge`): matched by apiVersion, kind and name,
- * merged or appended; deletes take away.
+ * Strategic merge (`configpatcher.StrategicMerge`): patch documents are matched by apiVersion, kind and name, then merged, appended or
+ * deleted.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { assemble } from '../values/assemble.ts';
@@ -16,7 +16,7 @@ import type { MergeContext } from './merge-place.ts';
 import { mergeStruct } from './merge.ts';
 import { atStage, PatchRefused } from './refusal.ts';
 
-/** Before 1.14, the delete of a document that is not there ends up among the documents itself. */
+/** Before 1.14, an unmatched delete stays in the document list. */
 export type PatchedDocument = ConfigDocument | DeleteSelector;
 
 export interface StrategicContext extends ReadContext {
@@ -33,7 +33,7 @@ export function mergeParts(
   // Before 1.14, later parts of the patch do not find documents that the patch itself has appended.
   const findable = parts.length > 1 ? new Set(merged) : undefined;
   for (const part of parts) {
-    // The last one, since before 1.14 the delete of a document that was not there may come before it.
+    // Use the last match: before 1.14, an unmatched delete may precede the document.
     const at = merged.findLastIndex((document) => isSame(document, part) && (findable?.has(document) ?? true));
     const existing = merged[at];
     if (existing === undefined) append(merged, findable, part, context);
@@ -58,7 +58,7 @@ export function isSame(left: PatchPart, right: PatchPart): boolean {
 
 interface Spot {
   readonly merged: PatchedDocument[];
-  /** Undefined when nothing follows. */
+  /** The documents that later patch parts can match. Undefined for a single-part patch. */
   readonly findable: Set<PatchedDocument> | undefined;
   readonly at: number;
 }
@@ -108,7 +108,7 @@ function mergedDocument(left: ConfigDocument, right: ConfigDocument, context: St
     : right;
 }
 
-/** The path in messages about documents with a kind begins with it. */
+/** Paths in messages start with the document's kind and name, except for v1alpha1. */
 function pathRoot(document: TypedDocument): readonly string[] {
   if (document.documentKind === 'v1alpha1') return [];
   return [document.name === '' ? document.documentKind : `${document.documentKind} ${document.name}`];
@@ -130,7 +130,7 @@ function mergedNodes(left: MapNode, right: MapNode): MapNode {
   return { ...left, entries };
 }
 
-/** Undefined when the whole document goes away. */
+/** Returns undefined if the whole document is deleted. */
 function deleted(
   document: ConfigDocument,
   selector: DeleteSelector,
@@ -160,7 +160,7 @@ function withoutPath(node: MapNode, path: readonly string[], selector: DeleteSel
   };
 }
 
-/** In their order; documents that are not allowed together are refused. */
+/** Orders the documents, and rejects invalid combinations. */
 export function assembled(
   documents: readonly PatchedDocument[],
   context: StrategicContext,

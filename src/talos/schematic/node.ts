@@ -1,6 +1,6 @@
 /**
- * A YAML text, or a JavaScript object, as the plain tree that go-yaml would build of it. Owns the syntax that the Image
- * Factory refuses although other YAML readers take it; knows nothing of schematics.
+ * Converts YAML text or a JavaScript object into the tree that go-yaml would build. Rejects syntax that other YAML parsers accept but the
+ * Image Factory does not.
  */
 import { Alias, isMap, isScalar, isSeq, LineCounter } from 'yaml';
 import type { Document, ParsedNode, Scalar } from 'yaml';
@@ -22,7 +22,7 @@ export interface SchematicEntry {
 
 /** The first document of the text; undefined when it is empty or holds comments only. */
 export function parseNode(text: string): SchematicNode | undefined {
-  // For go-yaml (YAML 1.1) these end a line: NEL as any other, LS and PS in ways too odd to follow.
+  // go-yaml (YAML 1.1) treats NEL as a normal line break. Its handling of LS and PS is too odd to imitate.
   if (/[\u2028\u2029]/.test(text))
     throw malformed('holds a Unicode line separator; write it as an escape in double quotes');
   const lines = new LineCounter();
@@ -54,7 +54,7 @@ export function nodeOf(value: unknown): SchematicNode {
   if (typeof value === 'boolean' || typeof value === 'bigint') {
     return { kind: 'scalar', line: 0, text: String(value), resolved: resolvePlain(String(value)) };
   }
-  if (typeof value !== 'object') throw malformed(`holds a ${typeof value}, which YAML cannot say`);
+  if (typeof value !== 'object') throw malformed(`holds a ${typeof value}, which YAML cannot represent`);
   const entries = Object.entries(value)
     .filter(([, inner]) => inner !== undefined)
     .map(([key, inner]) => ({ key: nodeOf(key), value: nodeOf(inner) }));
@@ -112,7 +112,7 @@ function mapOf(
   return { kind: 'map', line, entries };
 }
 
-/** The entries that `<<` adds: of several maps the first with a key wins, and the map's own keys always do. */
+/** The entries that `<<` adds. Earlier maps win over later ones, and the map's own keys win over all. */
 function mergedEntries(value: SchematicNode, line: number): readonly SchematicEntry[] {
   const maps = value.kind === 'seq' ? value.items : [value];
   return maps.flatMap((map) => {

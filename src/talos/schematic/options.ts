@@ -11,7 +11,7 @@ import type { Resolved } from '../yaml/scalar.ts';
 /** Undefined when absent or empty, which is then not written at all. */
 export function optionsOf(node: SchematicNode | undefined): Emittable | undefined {
   if (node === undefined || (node.kind === 'scalar' && node.resolved.kind === 'null')) return undefined;
-  if (node.kind !== 'map') throw refused('has something else where overlay.options is a map', node.line);
+  if (node.kind !== 'map') throw refused('has an overlay.options value that is not a map', node.line);
   return node.entries.length === 0 ? undefined : rewritten(node, true);
 }
 

@@ -1,4 +1,4 @@
-/** The error for a text that the Image Factory would not take as a schematic. */
+/** The error for a schematic that the Image Factory would reject. */
 import { IchorError } from '../../base/errors.ts';
 
 export function refused(why: string, line = 0): IchorError {

@@ -251,7 +251,7 @@ function plainValue(node: SchematicNode): unknown {
 
 function dateOf(text: string, line: number): Date {
   const date = new Date(text);
-  // Zones and nanoseconds would be lost, and with them the id.
+  // A Date would lose the zone and nanoseconds, which would change the schematic id.
   if (!text.endsWith('Z') || /\.\d{4}/.test(text)) {
     throw refused(`has the date ${text} in overlay.options; quote it`, line);
   }
@@ -268,7 +268,7 @@ function isNull(node: SchematicNode | undefined): node is undefined | (Schematic
 
 function entriesOf(node: SchematicNode | undefined, place: string): readonly SchematicEntry[] {
   if (isNull(node)) return [];
-  if (node.kind !== 'map') throw refused(`has ${describe(node)} where ${place} is a map`, node.line);
+  if (node.kind !== 'map') throw refused(`has ${describe(node)} where ${place} must be a map`, node.line);
   return node.entries;
 }
 
@@ -287,15 +287,15 @@ function field(node: SchematicNode | undefined, name: string): SchematicNode | u
 
 function itemsOf(node: SchematicNode | undefined, place: string): readonly SchematicNode[] {
   if (isNull(node)) return [];
-  if (node.kind !== 'seq') throw refused(`has ${describe(node)} where ${place} is a list`, node.line);
+  if (node.kind !== 'seq') throw refused(`has ${describe(node)} where ${place} must be a list`, node.line);
   return node.items;
 }
 
-/** Numbers and booleans become their text, as go-yaml does; a date is refused by it from rc.5 on. */
+/** Numbers and booleans are read as strings, as in go-yaml. From rc.5 on, go-yaml rejects dates. */
 function textOf(node: SchematicNode | undefined, place: string): string {
   if (isNull(node)) return '';
   if (node.kind !== 'scalar' || node.resolved.kind === 'timestamp')
-    throw refused(`has ${describe(node)} where ${place} is a text`, node.line);
+    throw refused(`has ${describe(node)} where ${place} must be a text`, node.line);
   return node.text;
 }
 
@@ -310,7 +310,7 @@ function numberOf(node: SchematicNode | undefined, place: string, max: bigint): 
   if (isNull(node)) return 0n;
   const value = node.kind === 'scalar' ? wholeNumber(node.resolved) : -1n;
   if (value < 0n || value > max)
-    throw refused(`has ${describe(node)} where ${place} is a number from 0 to ${max}`, node.line);
+    throw refused(`has ${describe(node)} where ${place} must be a number from 0 to ${max}`, node.line);
   return value;
 }
 
@@ -320,7 +320,7 @@ function wholeNumber(resolved: Resolved): bigint {
   return resolved.kind === 'float' && Number.isInteger(resolved.value) ? BigInt(resolved.value) : -1n;
 }
 
-/** Words of YAML 1.1, which go-yaml takes where it wants a truth, in quotes, too. */
+/** YAML 1.1 booleans, which go-yaml accepts for bool fields even when quoted. */
 const TRUE_WORDS = /^(?:y|Y|yes|Yes|YES|on|On|ON)$/;
 const FALSE_WORDS = /^(?:n|N|no|No|NO|off|Off|OFF)$/;
 

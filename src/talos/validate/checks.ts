@@ -57,7 +57,7 @@ export function taintProblem(taint: string): Reason {
   return colon < 0 ? undefined : labelValueProblem(taint.slice(0, colon));
 }
 
-/** `!` in front excludes; a bare address counts as a subnet of one. */
+/** Accepts a subnet or a single address, optionally negated with `!`. */
 export function isSubnetFilter(value: string): boolean {
   const subnet = value.replace(/^!/, '');
   return canonicalPrefix(subnet) !== undefined || canonicalAddress(subnet) !== undefined;
@@ -80,7 +80,7 @@ export function isAddressOrCidr(value: string): boolean {
   return value.includes('/') ? isCidr(value) : isIpAddress(value);
 }
 
-/** `sideronet.ValidateEndpointURI`: a host is needed, a port must be one. */
+/** Like `sideronet.ValidateEndpointURI`: requires a host, and a valid port if there is one. */
 export function endpointProblem(value: string, minor: TalosMinor): Reason {
   let parsed: GoUrl;
   try {
@@ -107,7 +107,7 @@ export function hostPortProblem(value: string): Reason {
   return match === null ? `${quote(value)} is not of the form host:port` : undefined;
 }
 
-/** At least one block, all of the given type when one is asked for. */
+/** Requires at least one PEM block. If `type` is given, all blocks must have it. */
 export function pemProblem(value: string, type?: string): Reason {
   const labels = pemLabels(value);
   if (labels.length === 0) return 'it holds no PEM block';
@@ -127,7 +127,7 @@ export function pemLabels(value: string): readonly string[] {
   });
 }
 
-/** Base64 in the standard alphabet with padding, of so many bytes. */
+/** True for padded standard base64 that decodes to `bytes` bytes. */
 export function isBase64Of(value: string, bytes: number): boolean {
   const packed = value.replaceAll(/[\r\n]/g, '');
   if (packed.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(packed)) return false;

@@ -1,6 +1,6 @@
 /**
- * A value of a document together with its path, so that a rule can read fields shortly and still say where it found something
- * wrong. Unset fields answer with their zero value, as in Talos.
+ * A document value with its path, so that rules can read fields concisely and report where a problem is. Unset fields read as their zero
+ * value, as in Talos.
  */
 import type { DecodedDocument } from '../documents/decode.ts';
 import type { GoUrl, GoValue } from '../values/value.ts';
@@ -10,11 +10,11 @@ export type Path = readonly (string | number)[];
 export interface Field {
   readonly value: GoValue | undefined;
   readonly path: Path;
-  /** The document that it belongs to; undefined only of a document that is not there. */
+  /** The field's document. Undefined only if that document is missing. */
   readonly owner: DecodedDocument | undefined;
 }
 
-/** A field below, by keys; unset when anything on the way is. */
+/** Returns a nested field, which is unset if any parent is unset. */
 export function at(field: Field, ...keys: readonly string[]): Field {
   let current = field;
   for (const key of keys) current = { ...current, value: childOf(current.value, key), path: [...current.path, key] };
@@ -49,17 +49,17 @@ export function isTrue(field: Field): boolean {
   return field.value === true;
 }
 
-/** Written and not null: what a pointer, list or map that is not nil is in Talos. */
+/** True if the field is present and not null, like a non-nil pointer, list or map in Talos. */
 export function isSet(field: Field): boolean {
   return field.value !== undefined && field.value !== null;
 }
 
-/** An unset URL is undefined; one written as an empty text is not. */
+/** Returns undefined for an unset URL, but not for an empty string. */
 export function url(field: Field): GoUrl | undefined {
   return isKind(field.value, 'url') ? field.value : undefined;
 }
 
-/** Nothing below is set: the struct as Go compares it with its zero value. */
+/** True if the field equals its Go zero value. */
 export function isZero(field: Field): boolean {
   const { value } = field;
   if (value === undefined || value === null || value === '' || value === 0n) return true;

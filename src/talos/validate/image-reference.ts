@@ -4,7 +4,7 @@ export interface ImageReference {
   readonly hasDigest: boolean;
 }
 
-/** Undefined when it is refused. */
+/** Returns undefined for an invalid reference. */
 export function imageReference(text: string): ImageReference | undefined {
   const at = text.indexOf('@');
   if (at >= 0) {

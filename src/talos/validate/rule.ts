@@ -14,7 +14,7 @@ export interface RuleContext {
   /** The patch release; the newest known one when the version names none. */
   readonly patch: number;
   readonly mode: ValidationMode;
-  /** `clash` is a field of the document without kind that excludes this one. */
+  /** `clash` is the v1alpha1 field that conflicts with `field`. */
   error(field: Field, message: string, clash?: Field): void;
   warning(field: Field, message: string): void;
 }

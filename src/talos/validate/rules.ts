@@ -1,4 +1,4 @@
-/** All rules of documents with a kind; the document without kind has `rules/legacy.ts`. A kind that is missing here has no rules. */
+/** The validation rules by document kind. Unlisted kinds have none, and v1alpha1 is in `rules/legacy.ts`. */
 import type { DocumentRules } from './rule.ts';
 import { bgpRules } from './rules/bgp.ts';
 import { containerRules } from './rules/containers.ts';

@@ -1,6 +1,6 @@
 /**
- * Strict validation of a whole machine config as that very Talos release does it (`talosctl validate --strict`): what does not load,
- * what each document says wrong, and what documents do to each other. Our words, Talos' verdicts.
+ * Validates a full machine config as the given Talos release does (`talosctl validate --strict`): load errors, invalid documents, and
+ * conflicts between documents. The verdicts match Talos, but the messages are Ichor's.
  */
 import { isBeyondTables, tablesOf } from '../../catalog/versions.ts';
 import { decodeDocuments, decodeWritten, identityOf } from '../documents/decode.ts';
@@ -22,12 +22,12 @@ export interface ValidateOptions {
   /** The node's Talos version: rules differ even between patch releases. */
   readonly talos: string;
   readonly mode: ValidationMode;
-  /** Warnings about the document without kind count as errors, as with talosctl's --strict. */
+  /** Treats v1alpha1 warnings as errors, like talosctl's --strict. */
   readonly strict?: boolean;
 }
 
 export interface Validation {
-  /** Why the text does not load; then nothing else was looked at. */
+  /** Load errors. If there are any, no other checks have run. */
   readonly load: readonly ConfigFinding[];
   /** Empty for a release beyond Ichor's tables, whose rules Ichor cannot know. */
   readonly errors: readonly ConfigFinding[];
@@ -40,7 +40,7 @@ export function validateConfig(text: string, options: ValidateOptions): Validati
   return validateDecoded(decodeDocuments(text, options.talos), options);
 }
 
-/** The same for a config that is still held as the trees that are written: its findings have no position. */
+/** Like `validateConfig`, but for trees that have not been written to text. Findings have no positions. */
 export function validateWritten(written: readonly Emittable[], options: ValidateOptions): Validation {
   return validateDecoded(decodeWritten(written, options.talos), options);
 }
@@ -50,7 +50,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   const { errors, warnings, notices } = validateDocuments(config, options);
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
   const doubts = errors
-    // A value that was carried through looks missing to the rules.
+    // The rules would report a value that was kept unparsed as missing.
     .filter((error) => !notices.some((notice) => isSamePlace(error, notice)))
     .map((error): ConfigFinding => ({
       ...error,
@@ -65,13 +65,12 @@ function isSamePlace(one: ConfigFinding, other: ConfigFinding): boolean {
   return JSON.stringify([one.document, one.path]) === JSON.stringify([other.document, other.path]);
 }
 
-/** Everything that the tables refuse, also for a release beyond them. Ichor holds its own rewrites of a config to this. */
+/** Everything that the tables reject, even for a newer release. Ichor checks its own config rewrites with this. */
 export function objectionsTo(text: string, options: ValidateOptions): readonly ConfigFinding[] {
   const { load, errors, warnings } = validateConfig(text, options);
   return [...load, ...errors, ...warnings.filter(({ isByOlderRules }) => isByOlderRules)];
 }
 
-/** For documents that were read already. */
 function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omit<Validation, 'load'> {
   const report: Report = { errors: [], warnings: [] };
   const context = contextInto(report, options);
@@ -85,7 +84,7 @@ function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omi
   const others = roots.filter(({ kind }) => kind !== LEGACY_KIND);
   for (const { kind, root } of others) documentRules[kind]?.(root, context);
   for (const { kind, root } of legacy === undefined ? [] : others) {
-    // 1.11 knew of one such conflict only, that of disk encryption.
+    // Talos 1.11 only checks the disk encryption conflict.
     if (since(context, '1.12') || kind === 'VolumeConfig') legacyConflicts(kind, root, legacy ?? root, context);
   }
   if (since(context, '1.14')) wholeConfig({ legacy, documents: byKind(others) }, context);

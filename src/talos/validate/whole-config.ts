@@ -10,9 +10,9 @@ import { protocolOf } from './rules/network.ts';
 import type { RuleContext } from './rule.ts';
 
 export interface WholeConfig {
-  /** The document without kind. */
+  /** The v1alpha1 document. */
   readonly legacy: Field | undefined;
-  /** The others by kind. */
+  /** All other documents, by kind. */
   readonly documents: ReadonlyMap<string, readonly Field[]>;
 }
 
@@ -121,7 +121,7 @@ function hasEtcdEncryption(config: WholeConfig): boolean {
   );
 }
 
-/** A worker refuses its whole config if it has one of them. */
+/** A worker rejects any config that has one of these kinds. */
 export const CONTROL_PLANE_KINDS: readonly string[] = [
   'KubeAdmissionControlConfig',
   'KubeAggregatorCAConfig',

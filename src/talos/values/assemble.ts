@@ -1,6 +1,6 @@
 /**
- * Which documents are allowed together in one config, and in which order: Talos' container checks this when a config is loaded or patched.
- * Validation checks the content of the documents.
+ * Orders a config's documents and checks that they may coexist, as Talos' container does on load or patch. Their content is validated
+ * elsewhere.
  */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -8,7 +8,7 @@ import type { TalosMinor } from '../../catalog/versions.ts';
 import type { ConfigDocument } from './document.ts';
 import { isStruct } from './value.ts';
 
-/** The document without kind comes first, the others in their order. The same document twice, or two that exclude each other, is an error. */
+/** Puts v1alpha1 first and keeps the order of the rest. Throws on duplicate or conflicting documents. */
 export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor): readonly ConfigDocument[] {
   const legacy = documents.filter(isLegacy);
   if (legacy.length > 1) throw new IchorError('invalid-input', 'the config holds more than one document without kind');
@@ -42,7 +42,7 @@ const PAIRS = [
   ['HCloudVIPConfig', 'Layer2VIPConfig'],
   ['ExistingVolumeConfig', 'UserVolumeConfig'],
 ];
-/** Kinds whose documents must not have the same name, each with all the others. */
+/** Maps each kind to the kinds that may not share a document name with it. */
 const EXCLUDED_KINDS: ReadonlyMap<string, readonly string[]> = new Map(
   [LINK_KINDS, ...PAIRS].flatMap((group) => group.map((kind) => [kind, group.filter((other) => other !== kind)])),
 );

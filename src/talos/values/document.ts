@@ -22,7 +22,7 @@ import type { GoStruct } from './value.ts';
 import { writeStruct } from './write.ts';
 import type { WriteContext } from './write.ts';
 
-/** The name of the document without kind in the tables. */
+/** The tables' name for the legacy document, which has no `kind` field. */
 export const LEGACY_KIND = 'v1alpha1';
 
 export interface TypedDocument {
@@ -48,7 +48,7 @@ export interface UnknownDocument {
 
 export type ConfigDocument = TypedDocument | UnknownDocument;
 
-/** How the configs of one Talos version are read. */
+/** The read context for a Talos version. */
 export function contextFor(talos: string): ReadContext {
   const minor = tablesOf(talos).minor;
   return { minor, table: documentTableOf(minor, patchOf(talos)), keepsUnknown: isBeyondTables(talos) };
@@ -59,8 +59,8 @@ export function contextOfMinor(minor: TalosMinor): ReadContext {
 }
 
 /**
- * All documents of a config text, the one without kind first. Null documents are skipped from 1.12 on and refused before; a text
- * without any document is an error.
+ * Reads all documents of a config, v1alpha1 first. Null documents are skipped from 1.12 on and rejected before. Text without any document is
+ * an error.
  */
 export function readDocuments(text: string, context: ReadContext): readonly ConfigDocument[] {
   const documents: ConfigDocument[] = [];
@@ -139,7 +139,7 @@ export function emittable(document: ConfigDocument, context: WriteContext): Emit
   return document.kind === 'typed' ? writeStruct(document.shape, document.value, context) : verbatim(document.node);
 }
 
-/** The document with another value of the same type; its identity may have changed with it. */
+/** Replaces the document's value, and updates its name to match. */
 export function withValue(document: TypedDocument, value: GoStruct): TypedDocument {
   const name = value.fields.get('name');
   return { ...document, value, name: document.name !== '' && typeof name === 'string' ? name : document.name };
@@ -176,7 +176,7 @@ function typeOfKind(kind: string, table: DocumentTable): { readonly typeName: st
   return { typeName: known.root, isNamed: known.named };
 }
 
-/** In the order of the text, since its type is not known. */
+/** Keeps the source order, because the document's type is unknown. */
 function verbatim(node: YamlNode): Emittable {
   const target = followed(node);
   if (target.kind === 'seq') return { kind: 'seq', items: target.items.map(verbatim) };

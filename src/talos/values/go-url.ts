@@ -85,7 +85,7 @@ function parseWithoutFragment(text: string, minor: TalosMinor): GoUrl {
 
 function withAuthority(base: GoUrl, rest: string, minor: TalosMinor): GoUrl {
   const hasAuthority = (base.scheme !== '' || !rest.startsWith('///')) && rest.startsWith('//');
-  // `https:/path` is written so again (https://go.dev/issue/46059).
+  // `https:/path` must round-trip unchanged (https://go.dev/issue/46059).
   if (!hasAuthority) return withPath({ ...base, omitHost: base.scheme !== '' && rest.startsWith('/') }, rest);
   const slash = rest.indexOf('/', 2);
   const authority = slash < 0 ? rest.slice(2) : rest.slice(2, slash);
@@ -107,7 +107,7 @@ function splitScheme(text: string): { readonly scheme: string; readonly rest: st
   return { scheme: '', rest: text };
 }
 
-/** Go 1.26 takes one colon in the host of http and https; 1.11 and 1.12 are built with older ones (https://go.dev/issue/75223). */
+/** Go 1.26 allows only one colon in an http or https host. Talos 1.11 and 1.12 use older Go versions (https://go.dev/issue/75223). */
 function hasStrictColons(scheme: string, minor: TalosMinor): boolean {
   return (scheme === 'http' || scheme === 'https') && isAtLeastMinor(minor, '1.13');
 }

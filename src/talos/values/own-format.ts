@@ -1,6 +1,6 @@
 /**
- * Types with their own text: enumerations, addresses, sizes, selectors, URLs, certificates. For each, how it is read, what its
- * zero value is, and how it is written (the `MarshalText`/`UnmarshalYAML` methods of Talos' machinery).
+ * Reading, writing and zero values of types with a custom format: enumerations, addresses, sizes, selectors, URLs, certificates (the
+ * `MarshalText`/`UnmarshalYAML` methods of Talos' machinery).
  */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -92,7 +92,7 @@ const TEXTS_WITHOUT_NIL: ReadonlySet<string> = new Set([
   'PortRange',
 ]);
 
-/** The package moves between minors (`network.Prefix`, `meta.Prefix`), the type stays. */
+/** Strips the Go package, which changes between minors (`network.Prefix`, `meta.Prefix`). */
 function bareName(type: OwnType): string {
   return type.name.slice(type.name.indexOf('.') + 1);
 }
@@ -141,7 +141,7 @@ function checked<Value extends GoValue>(node: YamlNode, value: Value | undefined
 
 // --- enumerations ---
 
-/** Enumerations that begin above zero print their unset value this way. */
+/** Enumerations without a zero member. Their unset value prints as `Name(0)`. */
 const WITHOUT_ZERO: ReadonlySet<string> = new Set(['Protocol', 'VLANProtocol', 'WOLMode']);
 
 function zeroWord(type: OwnType): string {
@@ -199,7 +199,7 @@ function readHardwareAddress(node: ScalarNode): string {
   return hex.replace(/..(?!$)/g, '$&:');
 }
 
-/** Held as `low-high`. */
+/** Returns the range as `low-high`. */
 function readPorts(node: ScalarNode, minor: TalosMinor): string {
   if (node.resolved.kind === 'int' || node.resolved.kind === 'float') {
     const port = readInteger('uint16', node, minor);

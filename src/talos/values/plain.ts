@@ -1,6 +1,4 @@
-/**
- * Typed documents as plain objects again: exactly what would be written, in the order of writing.
- */
+/** Converts typed documents to plain objects, with the same content and key order as their YAML output. */
 import { isRecord } from '../../base/record.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { PlainObject, PlainValue } from '../documents-text.ts';
@@ -23,7 +21,7 @@ function objectOf(entries: readonly (readonly [Emittable, Emittable])[]): PlainO
   );
 }
 
-/** Of written forms that many configs hold, which never change. */
+/** Caches the plain values of immutable blocks that many configs share. */
 const known = new WeakMap<EmittableBlock, PlainValue>();
 
 function plainOf(value: Emittable): PlainValue {

@@ -27,7 +27,7 @@ export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
   };
 }
 
-/** The library of 1.14 drops an unquoted `<<` that is a free-form value: it gives neither a text nor an error. */
+/** True for an unquoted `<<` value, which the YAML library of 1.14 silently drops from free-form data. */
 export function vanishes(node: YamlNode, minor: TalosMinor): boolean {
   return isAtLeastMinor(minor, '1.14') && isMergeKey(followed(node));
 }

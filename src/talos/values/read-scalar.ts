@@ -9,7 +9,7 @@ import type { ScalarNode, YamlNode } from '../yaml/node.ts';
 import { parseDuration } from './sizes.ts';
 import type { GoValue } from './value.ts';
 
-/** A value of another type than its place in the document needs. */
+/** The error for a value of the wrong type. */
 export function mismatch(node: YamlNode, wanted: string): IchorError {
   const found =
     node.kind === 'scalar'
@@ -61,7 +61,7 @@ function readBoolean(node: ScalarNode): boolean {
 
 function readDuration(node: ScalarNode, minor: TalosMinor): bigint {
   if (node.resolved.kind === 'int' && node.resolved.value === 0n && isAtLeastMinor(minor, '1.13')) return 0n;
-  // 1.14 takes a number for nanoseconds, but only when it is written as a fraction.
+  // Talos 1.14 reads a number as nanoseconds, but only if it is written as a float.
   if (node.resolved.kind === 'float' && isAtLeastMinor(minor, '1.14')) return readInteger('int64', node, minor);
   const value = node.resolved.kind === 'str' ? parseDuration(node.text) : undefined;
   if (value === undefined) throw mismatch(node, 'a duration such as 5m or 1h30m');
@@ -74,7 +74,7 @@ function readFloat(node: ScalarNode): GoValue {
   throw mismatch(node, 'a number');
 }
 
-/** The libraries of 1.11 and 1.12 cut the fraction off, later ones take only numbers without one. */
+/** Talos 1.11 and 1.12 truncate fractions. Later versions reject them. */
 function wholeNumber(name: string, node: ScalarNode, minor: TalosMinor): bigint | undefined {
   if (node.resolved.kind === 'int') return node.resolved.value;
   if (node.resolved.kind !== 'float') return undefined;
@@ -83,7 +83,7 @@ function wholeNumber(name: string, node: ScalarNode, minor: TalosMinor): bigint 
   return Number.isInteger(value) ? BigInt(value) : undefined;
 }
 
-/** They look at the upper bound only; beyond the lower one Go's conversion on amd64 wraps around. */
+/** Talos 1.11 and 1.12 check only the upper bound. Below the lower bound, Go's conversion wraps around on amd64. */
 function cut(value: number, isUnsigned: boolean): bigint | undefined {
   const limit = isUnsigned ? 2 ** 64 : 2 ** 63;
   if (Number.isNaN(value) || value > limit) return undefined;
@@ -101,7 +101,7 @@ function boundsOf(name: string): { readonly least: bigint; readonly most: bigint
 }
 
 function describe(node: ScalarNode): string {
-  // The text itself may be a secret in the wrong place.
+  // Do not quote strings, which may be misplaced secrets.
   switch (node.resolved.kind) {
     case 'str':
       return 'a text';

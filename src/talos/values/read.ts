@@ -21,7 +21,7 @@ export interface ReadContext {
   readonly keepsUnknown: boolean;
 }
 
-/** Undefined when the node is null where that leaves the value unset. */
+/** Returns undefined for a null if the type cannot be nil. */
 function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue | undefined {
   if (isNull(node)) return isNillable(type, context) ? null : undefined;
   if (vanishes(node, context.minor) && !takesText(type, context)) return valueOfNothing(type, context);
@@ -68,7 +68,7 @@ export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContex
   return unknown.size === 0 ? { kind: 'struct', fields } : { kind: 'struct', fields, unknown };
 }
 
-/** Marks a value that a newer Talos may understand and this table does not: a new word of an enumeration, a list instead of a text. */
+/** Marks a value that only a newer Talos may accept, such as a new enum value or a list instead of a string. */
 const KEPT = Symbol('kept');
 
 function readOrKeep(type: TypeRef, node: YamlNode, context: ReadContext): GoValue | undefined | typeof KEPT {
@@ -113,7 +113,7 @@ function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoVal
   for (const item of target.items) {
     if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(item);
     if (vanishes(item, context.minor) && !takesText(element, context)) continue;
-    // A null leaves no element behind, except in lists of pointers and of lists, where it is a nil one.
+    // Null elements are dropped, except in lists of pointers or lists, where they become nil.
     const read = readValue(element, item, context);
     if (read !== undefined) items.push(read);
   }
@@ -136,7 +136,7 @@ function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValu
   return { kind: 'map', entries };
 }
 
-/** `<<` in a typed map: 1.14 refuses it, and all versions refuse it when its value is written out in place. */
+/** In a typed map, `<<` is allowed only before 1.14, and only with an alias as its value. */
 function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapNode['entries'] {
   if (element.kind === 'any' || !node.entries.some(({ key }) => isMergeKey(key))) {
     refuseTwice(node);
@@ -176,7 +176,7 @@ function isNillable(type: TypeRef, context: ReadContext): boolean {
   return type.kind !== 'scalar' || type.name === 'bytes';
 }
 
-/** Whether an unquoted `<<` is an ordinary text there; elsewhere 1.14 drops it (`vanishes`). */
+/** True if the type reads an unquoted `<<` as a string. For other types, 1.14 drops it (`vanishes`). */
 function takesText(type: TypeRef, context: ReadContext): boolean {
   if (type.kind === 'pointer') return takesText(type.of, context);
   if (type.kind === 'scalar') return type.name === 'string';
@@ -185,7 +185,7 @@ function takesText(type: TypeRef, context: ReadContext): boolean {
   return shape.ownFormat && !shape.ownWrite && shape.element === undefined;
 }
 
-/** A pointer then points to the zero value of its type. */
+/** The value left by a dropped `<<`. A pointer points to its type's zero value. */
 function valueOfNothing(type: TypeRef, context: ReadContext): GoValue | undefined {
   if (type.kind !== 'pointer') return undefined;
   if (type.of.kind === 'scalar' || type.of.kind === 'named') return zeroElement(type.of, context);

@@ -1,6 +1,6 @@
 /**
- * Which values several configs of one run hold as the same object: Talos' generated config, the patches of a class or of the whole
- * cluster, and what comes of merging these. What is made of such a value alone is worth keeping; of one node's own it is not.
+ * Tracks the values that several configs of one run share: the generated config, class and cluster patches, and their merges. Only results
+ * derived from shared values are worth caching.
  */
 import type { GoValue } from './value.ts';
 import { EMPTY_STRUCT } from './value.ts';
@@ -12,12 +12,12 @@ export class SharedValues {
     return this.#values.has(value);
   }
 
-  /** Scalars are not told apart: they are no objects, and nothing is kept of them. */
+  /** Ignores scalars, which have no identity and are never cached. */
   add(value: GoValue): void {
     if (typeof value === 'object') this.#values.add(value);
   }
 
-  /** The value and everything in it. */
+  /** Adds the value and all its descendants. */
   addAll(value: GoValue): void {
     if (typeof value !== 'object' || value === null || this.#values.has(value)) return;
     this.#values.add(value);

@@ -21,13 +21,13 @@ export function parseByteSize(text: string): bigint | undefined {
 
 /** Whether a text is a percentage as `maxSize` takes it. */
 export function isPercentage(text: string): boolean {
-  // Go compares, and nothing compares with "not a number".
+  // NaN passes Go's range check, because every comparison with it is false.
   if (/^-?nan%$/i.test(text)) return true;
   const match = /^-?([-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]+)?)%$/.exec(text);
   return match !== null && Number(match[1]) >= 0 && Number(match[1]) <= 100;
 }
 
-/** A disk size is written in words where that loses nothing (`DiskSize.MarshalYAML`). */
+/** Formats a disk size with a unit, if that is lossless (`DiskSize.MarshalYAML`). */
 export function humanDiskSize(bytes: bigint): string | undefined {
   if (bytes % 1000n !== 0n) return undefined;
   const text = humanBytes(bytes);

@@ -48,16 +48,16 @@ export interface GoGeneralMap {
 export interface GoStruct {
   readonly kind: 'struct';
   readonly fields: ReadonlyMap<string, GoValue>;
-  /** Fields that this Talos does not know, carried along untouched; only when read so. */
+  /** Unknown fields, preserved unchanged. Set only when read with `keepsUnknown`. */
   readonly unknown?: ReadonlyMap<string, GoValue>;
 }
 
-/** The parts in which Go holds and merges a URL, by the names of its `net/url`. */
+/** A URL with the fields of Go's `net/url`, which are merged one by one. */
 export interface GoUrl {
   readonly kind: 'url';
   readonly scheme: string;
   readonly opaque: string;
-  /** `name:password` as Go writes it; a value of its own because it cannot be merged. */
+  /** `name:password` as Go writes it. Kept as one value because it cannot be merged. */
   readonly user: string | null;
   /** Written as `scheme:/path`, without `//`. */
   readonly omitHost: boolean;

@@ -15,7 +15,7 @@ import type { TypeContext } from './zero.ts';
 import type { WrittenForms } from './written-forms.ts';
 
 export interface WriteContext extends TypeContext {
-  /** Written forms that many documents of this run share; absent: each document is written for itself. */
+  /** An optional cache of the written forms that documents share. */
   readonly forms?: WrittenForms;
 }
 

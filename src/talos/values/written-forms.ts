@@ -1,6 +1,6 @@
 /**
- * The written forms of values that many configs of one run have (the whole cluster section, certificates, a shared patch's documents).
- * Values never change, so a form is made once and used for every config that has the same object.
+ * Caches the written forms of values that many configs share (the cluster section, certificates, documents of a shared patch). Values are
+ * immutable, so each is converted only once.
  */
 import type { TypeRef, TypeShape } from '../documents/tables.ts';
 import type { EmittableBlock } from '../yaml/emit.ts';
@@ -17,7 +17,7 @@ export class WrittenForms {
     this.#shared = shared;
   }
 
-  /** `type`: the shape of a struct, the type of the elements of a list or map. */
+  /** `type` is a struct's shape, or the element type of a list or map. */
   formOf(type: TypeShape | TypeRef, value: Composite, write: () => EmittableBlock): EmittableBlock {
     const known = this.#forms.get(value);
     // An empty struct may be the same object for several types.

@@ -46,7 +46,7 @@ function isEmptyForYaml(type: TypeRef, value: GoValue, context: TypeContext): bo
   return isPlainlyZero(value);
 }
 
-/** Numbers, texts, booleans, lists and maps by their own value. */
+/** True for a zero scalar, or an empty list or map. */
 export function isPlainlyZero(value: GoValue): boolean {
   if (value === null || value === '' || value === false || value === 0n) return true;
   if (typeof value !== 'object') return false;
@@ -75,7 +75,7 @@ function isEmptyStruct(name: string, shape: TypeShape, value: GoStruct, context:
   return true;
 }
 
-/** Types whose `IsZero` looks at some of their fields only, from 1.12 on: the others are lost when these are empty. */
+/** The only fields that each type's `IsZero` checks, from 1.12 on. If these are empty, the whole struct is omitted. */
 const CONSIDERED_FIELDS: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['block.EncryptionSpec', new Set(['provider', 'keys'])],
   ['runtime.ProvisioningSpec', new Set(['diskSelector'])],

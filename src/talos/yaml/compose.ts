@@ -1,6 +1,6 @@
 /**
- * Builds the trees of a stream's documents from its tokens, as go-yaml's parser and composer do (`internal/libyaml/{parser,composer}.go`).
- * Anchors outlive their document there.
+ * Builds document trees from tokens, like go-yaml's parser and composer (`internal/libyaml/{parser,composer}.go`). As in go-yaml, anchors stay
+ * valid in later documents.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -20,7 +20,7 @@ export function composeDocuments(tokens: TokenSource, minor: TalosMinor): readon
   return roots;
 }
 
-/** Only the first one; what follows it is not even looked at. */
+/** Composes only the first document, without reading the rest. */
 export function composeFirst(tokens: TokenSource, minor: TalosMinor): YamlNode | undefined {
   return new Composer(tokens, minor).document(true);
 }
@@ -40,11 +40,11 @@ class Composer {
   readonly #anchors = new Map<string, YamlNode | 'open'>();
   #at = 0;
   #depth = 0;
-  /** How many values each anchor stands for, with those that its own aliases add. */
+  /** The number of values that each anchor expands to, including nested aliases. */
   readonly #sizes = new Map<string, number>();
   #written = 0;
   #aliased = 0;
-  /** Of the document that is read: handle to prefix. */
+  /** Maps the current document's tag handles to their prefixes. */
   #handles = new Map<string, string>();
 
   constructor(tokens: TokenSource, minor: TalosMinor) {
@@ -222,7 +222,7 @@ class Composer {
     const { at } = this.#take();
     const isEmpty = this.#is('value', 'flow-entry', 'flow-sequence-end');
     const key = isEmpty ? nullNode(at) : this.#node(false, false);
-    // Where the key is empty, go-yaml takes the ':' as the key, and the next token is no value any more.
+    // If the key is empty, go-yaml consumes the ':' as the key, so the next token is not read as its value.
     if (isEmpty) this.#at += 1;
     return { kind: 'map', at, entries: [{ key, value: this.#flowValue(key.at, 'flow-sequence-end') }] };
   }
@@ -300,7 +300,7 @@ function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, min
   }
   const resolved = tagged(text, tag);
   if (resolved !== undefined) return { kind: 'scalar', at, text, resolved };
-  return unfitNode(text, at, `the tag ${tag} is on ${JSON.stringify(text)}`);
+  return unfitNode(text, at, `the tag ${tag} does not fit ${JSON.stringify(text)}`);
 }
 
 function unfitNode(text: string, at: NodePosition, why: string): ScalarNode {
@@ -314,7 +314,7 @@ function unfitNode(text: string, at: NodePosition, why: string): ScalarNode {
   };
 }
 
-/** yaml.v3 reads a negative zero as the whole number. */
+/** yaml.v3 reads `-0` as an integer. */
 function resolvedPlain(text: string, minor: TalosMinor): Resolved {
   return minor === '1.11' && text === '-0' ? { kind: 'int', value: 0n } : resolvePlain(text);
 }

@@ -36,7 +36,7 @@ export class Cursor {
     this.index += count;
   }
 
-  /** Goes past a line break and returns it as a line feed, except for the separators of Unicode. */
+  /** Consumes a line break and returns a line feed. Unicode separators are returned unchanged. */
   takeBreak(): string {
     const code = this.code();
     if (!isBreak(code)) return '';
@@ -51,7 +51,7 @@ export class Cursor {
     while (!isBreakOrEnd(this.code())) this.index += 1;
   }
 
-  /** Goes past a comment. One that stands alone takes the next comments along, and so these may be indented by tabs (go-yaml `scan_comments`). */
+  /** Skips a comment. After a comment on its own line, following comments are skipped too, even if indented by tabs (go-yaml `scan_comments`). */
   skipComments(): void {
     const standsAlone = /^[ \t-]*$/.test(this.text.slice(this.#lineStart, this.index));
     this.skipLine();
@@ -95,7 +95,7 @@ export function isBlankOrEnd(code: number): boolean {
   return isBlank(code) || isBreakOrEnd(code);
 }
 
-/** Of directives, tags and, in yaml.v3, anchors: letters, digits, `_` and `-`. */
+/** The characters of directive names, tags and yaml.v3 anchors: letters, digits, `_` and `-`. */
 export function isWordCharacter(code: number): boolean {
   return /^[0-9A-Za-z_-]$/.test(String.fromCharCode(code));
 }

@@ -1,7 +1,4 @@
-/**
- * What differs between the YAML libraries that the Talos minors are built with (1.11: yaml.v3, 1.12: yaml v4 rc.3, 1.13: rc.4,
- * 1.14: rc.6), as far as it shows in written configs. Each difference is named once, here.
- */
+/** Output differences between the YAML libraries of the Talos minors (1.11: yaml.v3, 1.12: yaml v4 rc.3, 1.13: rc.4, 1.14: rc.6). */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 
@@ -12,11 +9,11 @@ export interface YamlDialect {
   readonly quotesMergeWord: boolean;
   /** From v4 on, a text of nothing but white space with line breaks is not a block scalar. */
   readonly quotesBlankBlocks: boolean;
-  /** How a block scalar begins whose text begins with a line break: yaml.v3 drops that break. */
+  /** The handling of a leading line break in a block scalar. yaml.v3 drops it. */
   readonly leadingBreak: 'lost' | 'hinted' | 'kept';
 }
 
-/** The Image Factory's, by the library that it is built with: rc.5 and later (`single`), or rc.4 and earlier. */
+/** The Image Factory's dialect: `single` for yaml rc.5 and later, `double` for rc.4 and earlier. */
 export function factoryDialect(oldWords: YamlDialect['oldWords']): YamlDialect {
   return { ...V4_RC4, oldWords };
 }

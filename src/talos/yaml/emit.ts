@@ -7,7 +7,7 @@ import { isBreak, isPrintable, styleOf } from './scalar-style.ts';
 
 /** Maps are written in the order given. `plain` is text that is written unchanged: numbers, booleans, null. */
 export type Emittable =
-  /** `isTagged`: a text that Talos writes as a node of its own, for which YAML 1.1 words get no quotes. */
+  /** `isTagged` marks a string that Talos writes as an explicit YAML node, so YAML 1.1 keywords are not quoted. */
   | { readonly kind: 'str'; readonly text: string; readonly isTagged?: true }
   | { readonly kind: 'plain'; readonly text: string }
   | EmittableBlock;
@@ -25,7 +25,7 @@ export interface EmittableSequence extends Repeated {
 }
 
 interface Repeated {
-  /** For values that are in many texts: their earlier written forms, by indent. Filled in while writing. */
+  /** Caches the output of a shared value, keyed by indent. Filled in while writing. */
   readonly texts?: Map<number, string>;
 }
 
@@ -84,7 +84,7 @@ function writeComplexKey(emitter: Emitter, key: Emittable, indent: number): void
   emitter.parts.push(`? ${scalar(key, false, nextStop(indent), emitter.dialect)}\n${' '.repeat(indent)}:`);
 }
 
-/** A block begins on the next line, or, behind a key that has a line of its own, where its indent is. */
+/** A nested block starts on the next line or, after a complex key, at its indent on the same line. */
 function writeValue(emitter: Emitter, value: Emittable, indent: number, lead: string): void {
   const inner = nextStop(indent);
   if (isNested(value)) {
@@ -123,7 +123,7 @@ function spaced(text: string): string {
   return text === '' ? '' : ` ${text}`;
 }
 
-/** Every block begins at the next multiple of four columns, at any column of its parent. */
+/** A nested block starts at the next multiple of four columns, whatever its parent's column. */
 function nextStop(indent: number): number {
   return INDENT * Math.floor((indent + INDENT) / INDENT);
 }
@@ -152,7 +152,7 @@ function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlD
   }
 }
 
-/** Multi-line texts come here only with breaks that are not line feeds. */
+/** Writes a single-quoted scalar. Strings with line feeds never use this style. */
 function single(text: string, indent: number): string {
   let out = "'";
   let isAfterBreak = false;
@@ -192,7 +192,7 @@ function literal(text: string, indent: number, dialect: YamlDialect): string {
     out += isAfterBreak ? pad + piece : piece;
     isAfterBreak = false;
   }
-  // The break that ends a clipped or kept block is the one that ends the line as well.
+  // Drop the final line break, because the caller ends the line.
   return out.endsWith('\n') ? out.slice(0, -1) : out;
 }
 
@@ -218,7 +218,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\u2029': '\\P',
 };
 
-/** How a character is written inside double quotes when it is not allowed there itself. */
+/** The character's escape in double quotes, or undefined if it needs none. */
 export function escapeOf(character: string): string | undefined {
   const short = ESCAPES[character];
   if (short !== undefined) return short;

@@ -1,8 +1,8 @@
-/** The error for a text that is not YAML at all, or not what Talos' library takes for YAML. */
+/** The error for text that Talos' YAML library cannot parse. */
 import { IchorError } from '../../base/errors.ts';
 
 export class Malformed extends IchorError {
-  /** In the text that was read, from 1. */
+  /** The 1-based line in the input. */
   readonly line: number;
 
   constructor(why: string, line: number, hint?: string) {

@@ -25,7 +25,7 @@ function isLess(left: readonly string[], right: readonly string[]): boolean {
   return left.length < right.length;
 }
 
-/** From the first difference on: the longer run of digits is the larger number, unless they differ in value. */
+/** Compares the digit runs at the first difference: by value, then by length. */
 function isLessNumber(left: readonly string[], right: readonly string[], index: number): boolean {
   const lead = (left[index] === '0' || right[index] === '0') && hasDigitBefore(left, index) ? 1n : 0n;
   const a = runFrom(left, index, lead);
@@ -35,7 +35,7 @@ function isLessNumber(left: readonly string[], right: readonly string[], index: 
   return codeOf(left[index] ?? '') < codeOf(right[index] ?? '');
 }
 
-/** Whether the digits directly before hold one that is not zero. */
+/** True if the digit run before `index` has a non-zero digit. */
 function hasDigitBefore(text: readonly string[], index: number): boolean {
   for (let at = index - 1; at >= 0 && isDigit(text[at] ?? ''); at -= 1) {
     if (text[at] !== '0') return true;

@@ -1,13 +1,10 @@
-/**
- * The plain tree of a YAML document as Talos' library builds it before any types are applied, and such trees made of
- * JavaScript values. Knows nothing of Talos' documents.
- */
+/** The untyped YAML tree that Talos' library builds, and its construction from JavaScript values. Independent of Talos' document types. */
 import { IchorError } from '../../base/errors.ts';
 import type { Emittable } from './emit.ts';
 import { resolvePlain } from './scalar.ts';
 import type { Resolved } from './scalar.ts';
 
-/** A place in the text; both count from 1, and are 0 when the tree was not read from a text. */
+/** A 1-based source position. Both fields are 0 if the tree was not parsed from text. */
 export interface NodePosition {
   readonly line: number;
   readonly column: number;
@@ -18,7 +15,7 @@ export interface ScalarNode {
   readonly at: NodePosition;
   /** As written, without quotes. */
   readonly text: string;
-  /** The type of it by YAML's rules; `str` for everything quoted. */
+  /** The scalar's resolved YAML type. Always `str` if quoted. */
   readonly resolved: Resolved;
   /** Written without quotes and tag: YAML 1.1 readers may take it for something else. */
   readonly isPlain?: boolean;
@@ -64,7 +61,7 @@ export function isNull(node: YamlNode): boolean {
   return target.kind === 'scalar' && target.resolved.kind === 'null';
 }
 
-/** A key as the name of a field. Whether it fits its tag is checked only when its type is read. */
+/** Returns a map key as a field name. Reading `resolved` throws if the key does not match its tag. */
 export function fieldWord(key: YamlNode): string {
   if (key.kind !== 'scalar') return '';
   return key.resolved.kind === 'merge' ? '<<' : key.text;
@@ -93,7 +90,7 @@ export function nodeOf(value: unknown): YamlNode {
     return { kind: 'scalar', at: NOWHERE, text: value.toISOString(), resolved: resolvePlain(value.toISOString()) };
   if (Array.isArray(value)) return { kind: 'seq', at: NOWHERE, items: value.map(nodeOf) };
   if (typeof value !== 'object') {
-    throw new IchorError('invalid-input', `a machine config holds a ${typeof value}, which YAML cannot say`);
+    throw new IchorError('invalid-input', `a machine config holds a ${typeof value}, which YAML cannot represent`);
   }
   const entries = Object.entries(value)
     .filter(([, inner]) => inner !== undefined)
@@ -101,7 +98,7 @@ export function nodeOf(value: unknown): YamlNode {
   return { kind: 'map', at: NOWHERE, entries };
 }
 
-/** The same tree as from reading the written text, but without places. */
+/** Builds the tree that parsing the output would give, but without positions. */
 export function nodeOfWritten(written: Emittable): YamlNode {
   switch (written.kind) {
     case 'str':

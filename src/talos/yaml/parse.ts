@@ -1,6 +1,4 @@
-/**
- * Reads YAML texts into plain trees, one per document, as the YAML library of that Talos minor does: what it refuses is refused.
- */
+/** Parses YAML into one tree per document. Accepts and rejects the same input as the YAML library of the given Talos minor. */
 import { explainBrokenYaml } from '../../base/yaml-mistakes.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import { composeDocuments, composeFirst } from './compose.ts';
@@ -20,7 +18,7 @@ export function parseFirstDocument(text: string, minor: TalosMinor): YamlNode | 
   return explained(text, () => composeFirst(tokensOf(text, minor), minor));
 }
 
-/** Says what a person did, where that can be told, in the place of what the scanner met. */
+/** Replaces a scanner error with an explanation of the user's likely mistake, if one is known. */
 function explained<Result>(text: string, read: () => Result): Result {
   try {
     return read();

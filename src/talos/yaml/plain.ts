@@ -1,11 +1,11 @@
-/** Trees as the JavaScript values that JSON would give, and back. */
+/** Converts between YAML trees and JSON-like JavaScript values. */
 import { NEWEST } from '../../catalog/versions.ts';
 import { dialectOf } from './dialect.ts';
 import { emit, type Emittable } from './emit.ts';
 import { followed, type YamlNode } from './node.ts';
 import { resolvePlain, type Resolved } from './scalar.ts';
 
-/** Moments stay as written, and whole numbers beyond 2^53 lose their last digits, as with `JSON.parse`. */
+/** Timestamps stay strings, and integers beyond 2^53 lose precision, as with `JSON.parse`. */
 export function plainValue(node: YamlNode): unknown {
   const target = followed(node);
   if (target.kind === 'seq') return target.items.map(plainValue);
@@ -14,15 +14,15 @@ export function plainValue(node: YamlNode): unknown {
   return scalarValue(target.text, target.resolved);
 }
 
-/** Words without any sign of YAML, or text in quotes without escapes. A colon or comma inside of a word is part of it. */
+/** Matches plain words without YAML syntax, or quoted text without escapes. Words may contain colons and commas. */
 const SIMPLE = /^(?:([\w/][\w/.-]*(?:[:, ][\w/.][\w/.-]*)*)|"([ !#-[\]-~]*)"|'([ -&(-~]*)')$/;
 /** A name with its value, or with a list below it as Talos indents it. */
 const ENTRY = /([a-zA-Z]\w*):(?: ([^\n]+)\n|\n((?: {4}- [^\n]+\n)+))/gy;
 const ITEM_AT = '    - '.length;
 
 /**
- * The value of a map of simple scalars and lists of them, as `plainValue` would give it; undefined for any other text. Most resources of a node are such
- * maps, and a look at 100 nodes reads a thousand of them.
+ * A fast path for `plainValue`: parses a flat map of simple scalars and lists, or returns undefined. Most node resources are such maps, and
+ * observing 100 nodes reads a thousand of them.
  */
 export function flatMapValue(text: string): Record<string, unknown> | undefined {
   const map: Record<string, unknown> = {};
@@ -54,7 +54,7 @@ function scalarValue(text: string, resolved: Resolved): unknown {
   return resolved.kind === 'bool' || resolved.kind === 'float' ? resolved.value : text;
 }
 
-/** The inverse, as Talos writes resources: keys in their order, what is undefined left out, moments without quotes. */
+/** Writes a plain value as Talos writes resources: keys in order, undefined values omitted, timestamps unquoted. */
 export function textOfPlain(value: unknown): string {
   return emit(emittableOf(value), dialectOf(NEWEST.minor));
 }

@@ -1,19 +1,16 @@
-/**
- * Which quotes Talos' YAML library gives a string, per dialect: go-yaml's `stringv`, `analyzeScalar` and `selectScalarStyle`
- * in one.
- */
+/** Chooses a string's quoting style per dialect. Combines go-yaml's `stringv`, `analyzeScalar` and `selectScalarStyle`. */
 import { isOldYamlWord, resolvePlain } from './scalar.ts';
 import type { YamlDialect } from './dialect.ts';
 
 export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal';
 
 const SIMPLE_WORD = /^[A-Za-z/][A-Za-z0-9/._-]*$/;
-/** Words that YAML 1.1 or 1.2 readers take for something else than text, in any case. */
+/** Words that YAML 1.1 or 1.2 may read as booleans or null, matched case-insensitively. */
 const SPECIAL_WORD = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
 const LONGEST_SPECIAL = 'false'.length;
 
 export function styleOf(text: string, isKey: boolean, dialect: YamlDialect, isTagged = false): ScalarStyle {
-  // Most strings of a config are such words; the long way below comes to the same.
+  // Fast path for simple words, which most config strings are.
   if (SIMPLE_WORD.test(text) && (text.length > LONGEST_SPECIAL || !SPECIAL_WORD.test(text))) return 'plain';
   const allowed = analyze(text);
   const wanted = wantedStyle(text, dialect, isTagged);

@@ -10,7 +10,7 @@ export type Resolved =
   | { readonly kind: 'bool'; readonly value: boolean }
   | { readonly kind: 'int'; readonly value: bigint }
   | { readonly kind: 'float'; readonly value: number }
-  /** `text` is the moment as Go prints it (RFC 3339, nanoseconds). */
+  /** `text` is the timestamp as Go prints it (RFC 3339, nanoseconds). */
   | { readonly kind: 'timestamp'; readonly text: string };
 
 const WORDS: ReadonlyMap<string, Resolved> = new Map([
@@ -48,8 +48,8 @@ function floatOr(digits: string): Resolved {
 }
 
 /**
- * Strings that YAML 1.1 readers would take for something else, although go-yaml reads them as text. The one place where
- * go-yaml rc.4 and rc.5 write differently (double and single quotes), and so where an id depends on the factory's version.
+ * True for strings that go-yaml reads as text but YAML 1.1 does not. rc.4 double-quotes them and rc.5 single-quotes them, which is the only
+ * reason why a schematic id depends on the factory version.
  */
 export function isOldYamlWord(text: string): boolean {
   const isOldBool = /^(?:y|Y|yes|Yes|YES|on|On|ON|n|N|no|No|NO|off|Off|OFF)$/.test(text);

@@ -3,7 +3,7 @@ import { isBlank, isBlankOrEnd, isBreakOrEnd, isWordCharacter } from './cursor.t
 import type { Cursor } from './cursor.ts';
 import type { ScanRules } from './scan-rules.ts';
 
-/** The name behind `&` or `*`. */
+/** Scans the name after `&` or `*`. */
 export function scanAnchor(cursor: Cursor, rules: ScanRules): string {
   cursor.skip();
   const from = cursor.index;
@@ -49,7 +49,7 @@ function scanHandle(cursor: Cursor, isDirective: boolean): string {
   return cursor.text.slice(from, cursor.index);
 }
 
-/** The rest of a tag behind `head`, whose first character does not belong to it. */
+/** Scans a tag's URI. `head` is the part already read, whose first character is dropped. */
 function scanUri(cursor: Cursor, head: string, isVerbatim: boolean, rules: ScanRules): string {
   let uri = head.slice(1);
   let hasTag = head !== '';

@@ -10,14 +10,14 @@ import type { Cursor } from './cursor.ts';
 export interface ScanRules {
   /** Whether the character ends a plain scalar inside `[]` or `{}`, beside white space and `: `. */
   endsPlainInFlow(cursor: Cursor): boolean;
-  /** Whether `?` begins a key there without white space behind it. */
+  /** True if `?` starts a key in flow context even without following white space. */
   readonly hasTightKeys: boolean;
   /** `[:a]` holds a text; before rc.4 the colon is always a separate token. */
   readonly hasColonWords: boolean;
   /** The greatest length of a key before its colon. */
   readonly longestKey: number;
   isAnchorCharacter(code: number): boolean;
-  /** Tags take no `,` and brackets any more, and the error names the character. */
+  /** Tags may not contain `,` or brackets, and the error names the character. */
   readonly hasStrictTags: boolean;
   /** DEL and the control characters above it are allowed in a text. */
   readonly takesControls: boolean;

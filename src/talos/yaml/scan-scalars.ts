@@ -36,7 +36,7 @@ export function scanPlain(cursor: Cursor, place: PlainPlace): ScannedScalar {
   return { text, isOverBreak: gap.hasBreak };
 }
 
-/** Up to the next white space or the end of the plain scalar. */
+/** Scans up to the next white space or the end of the plain scalar. */
 function plainPiece(cursor: Cursor, { isInFlow, rules }: PlainPlace): string {
   const from = cursor.index;
   for (let code = cursor.code(); !isBlankOrEnd(code); code = cursor.code()) {
@@ -47,7 +47,7 @@ function plainPiece(cursor: Cursor, { isInFlow, rules }: PlainPlace): string {
   return cursor.text.slice(from, cursor.index);
 }
 
-/** White space between two pieces of a flow scalar: one line break folds to a space, more of them to one less. */
+/** White space inside a flow scalar. One line break folds to a space, and n breaks fold to n - 1. */
 class Gap {
   #blanks = '';
   #first = '';
@@ -62,7 +62,7 @@ class Gap {
     }
   }
 
-  /** The text that the white space so far becomes; then starts anew. */
+  /** Returns the folded white space and resets the gap. */
   take(): string {
     const folded = this.#first === '\n' ? this.#more || ' ' : this.#first + this.#more;
     const text = this.hasBreak ? folded : this.#blanks;
@@ -84,7 +84,7 @@ class Gap {
     this.hasBreak = true;
   }
 
-  /** As `take`, where an escaped break has opened the gap. */
+  /** Like `take`, but also handles a gap that starts with an escaped line break. */
   takeQuoted(): string {
     if (this.hasBreak && this.#first === '') {
       const text = this.#more;
@@ -178,12 +178,12 @@ function escaped(cursor: Cursor): string {
   const code = Number.parseInt(digits, 16);
   // Surrogate pairs, which JSON writes for characters beyond U+FFFF, are refused by Talos' library.
   if ((code >= 0xd800 && code <= 0xdfff) || code > 0x10ffff)
-    cursor.fail('an escape is half a character, or no character');
+    cursor.fail('an escape is a surrogate or an invalid code point');
   cursor.skip(count);
   return String.fromCodePoint(code);
 }
 
-/** `|` or `>`; `indent` is that of the block around it, -1 at the root. */
+/** Scans a `|` or `>` scalar. `indent` is the parent block's indent, or -1 at the root. */
 export function scanBlock(cursor: Cursor, indent: number): string {
   const isLiteral = cursor.character() === '|';
   cursor.skip();
@@ -224,7 +224,7 @@ function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increme
 class BlockBreaks {
   readonly #cursor: Cursor;
   readonly #outer: number;
-  /** 0 while it is not known. */
+  /** 0 until the indent is detected. */
   indent: number;
 
   constructor(cursor: Cursor, outer: number, increment: number) {

@@ -34,7 +34,7 @@ export type Sign =
   | 'value'
   | 'end';
 
-/** Tokens by their place in the text; each is available as soon as no other token can come before it any more. */
+/** Yields tokens by index. A token is returned once no other can be inserted before it. */
 export interface TokenSource {
   /** Undefined beyond the last one, which is `end`. */
   token(index: number): Token | undefined;
@@ -49,7 +49,7 @@ interface PossibleKey {
   readonly index: number;
   readonly offset: number;
   readonly at: NodePosition;
-  /** It must begin a key: it is in the column of the keys of its block. */
+  /** True if the token must start a key, because it is in its block's key column. */
   readonly isRequired: boolean;
 }
 
@@ -60,10 +60,10 @@ class Scanner implements TokenSource {
   #isDone = false;
   readonly #cursor: Cursor;
   readonly #rules: ScanRules;
-  /** Of the block that is open, -1 outside of any. */
+  /** The indent of the open block, or -1 if there is none. */
   #indent = -1;
   readonly #indents: number[] = [];
-  /** One place for each open flow collection, and one for the block around them. */
+  /** One slot per open flow collection, plus one for the enclosing block. */
   readonly #keys: (PossibleKey | undefined)[] = [undefined];
   #isKeyAllowed = true;
 
@@ -180,20 +180,20 @@ class Scanner implements TokenSource {
     this.#keys.push(undefined);
     if (this.#keys.length > DEEPEST) this.#cursor.fail('it is nested too deeply');
     this.#isKeyAllowed = true;
-    this.#sign(kind, 1);
+    this.#pushToken(kind, 1);
   }
 
   #closeFlow(kind: Sign): void {
     this.#forgetKey();
     if (this.#isInFlow()) this.#keys.pop();
     this.#isKeyAllowed = false;
-    this.#sign(kind, 1);
+    this.#pushToken(kind, 1);
   }
 
   #flowEntry(): void {
     this.#forgetKey();
     this.#isKeyAllowed = true;
-    this.#sign('flow-entry', 1);
+    this.#pushToken('flow-entry', 1);
   }
 
   #blockEntry(): void {
@@ -203,7 +203,7 @@ class Scanner implements TokenSource {
     }
     this.#forgetKey();
     this.#isKeyAllowed = true;
-    this.#sign('block-entry', 1);
+    this.#pushToken('block-entry', 1);
   }
 
   #key(): void {
@@ -213,7 +213,7 @@ class Scanner implements TokenSource {
     }
     this.#forgetKey();
     this.#isKeyAllowed = !this.#isInFlow();
-    this.#sign('key', 1);
+    this.#pushToken('key', 1);
   }
 
   #value(): void {
@@ -230,7 +230,7 @@ class Scanner implements TokenSource {
       }
       this.#isKeyAllowed = !this.#isInFlow();
     }
-    this.#sign('value', 1);
+    this.#pushToken('value', 1);
   }
 
   #keyOnThisLine(): PossibleKey | undefined {
@@ -253,13 +253,13 @@ class Scanner implements TokenSource {
     this.#closeBlocks(-1);
     this.#forgetKey();
     this.#isKeyAllowed = false;
-    this.#sign(kind, 3);
+    this.#pushToken(kind, 3);
   }
 
   #end(): void {
     this.#closeBlocks(-1);
     this.#forgetKey();
-    this.#sign('end', 0);
+    this.#pushToken('end', 0);
     this.#isDone = true;
   }
 
@@ -296,7 +296,7 @@ class Scanner implements TokenSource {
     }
   }
 
-  #sign(kind: Sign, length: number): void {
+  #pushToken(kind: Sign, length: number): void {
     this.#tokens.push({ kind, at: this.#position() });
     this.#cursor.skip(length);
   }

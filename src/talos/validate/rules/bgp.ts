@@ -22,8 +22,7 @@ function neighbors(document: Field, context: RuleContext): void {
   const seen = new Set<string>();
   for (const neighbor of list) {
     const [address, link] = [text(at(neighbor, 'address')), text(at(neighbor, 'link'))];
-    if ((address === '') === (link === ''))
-      context.error(neighbor, 'a neighbour has an address or a link, one of both');
+    if ((address === '') === (link === '')) context.error(neighbor, 'a neighbour needs either an address or a link');
     else if (seen.has(address + link)) context.error(neighbor, `the neighbour ${quote(address + link)} is there twice`);
     seen.add(address + link);
     behaviour(neighbor, text(at(document, 'vrf')), context);

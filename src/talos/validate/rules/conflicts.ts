@@ -1,6 +1,6 @@
 /**
- * Documents that exclude a field of the document without kind (Talos' `V1Alpha1ConflictValidate` methods): the same setting must not be in
- * both. Data: kind, path, and when the path counts as used.
+ * Conflicts between documents and v1alpha1 fields for the same setting (Talos' `V1Alpha1ConflictValidate` methods). Each entry has a kind, a
+ * path, and a test for whether the path is in use.
  */
 import { canonicalAddress } from '../../values/ip-text.ts';
 import { at, entries, integer, isSet, isTrue, items, text } from '../field.ts';
@@ -86,7 +86,7 @@ const CONFLICTS: Readonly<Record<string, readonly Conflict[]>> = {
   KubeCoreDNSConfig: [conflict('cluster.coreDNS')],
 };
 
-/** Reported at the document, naming the field of the document without kind. */
+/** Reports each conflict on the document, naming the v1alpha1 field. */
 export function legacyConflicts(kind: string, document: Field, legacy: Field, context: RuleContext): void {
   if (kind === 'VolumeConfig') {
     diskEncryption(document, legacy, context);
@@ -115,13 +115,13 @@ function diskEncryption(document: Field, legacy: Field, context: RuleContext): v
   if (isSet(clash)) {
     context.error(
       at(document, 'encryption'),
-      `.machine.systemDiskEncryption.${name.toLowerCase()} is set as well: remove one of both`,
+      `.machine.systemDiskEncryption.${name.toLowerCase()} is set as well: remove one of the two`,
       clash,
     );
   }
 }
 
-/** Whether Talos may refuse a document of this kind beside the field (`machine.time.servers`), or beside a part of it. */
+/** True if this document kind may conflict with the field (`machine.time.servers`) or one of its children. */
 export function excludesField(kind: string, field: string): boolean {
   const paths = (CONFLICTS[kind] ?? []).map(({ path }) => path.join('.'));
   return [...paths, ...(kind === 'ResolverConfig' ? ['machine.features.hostDNS'] : [])].some(

@@ -1,4 +1,4 @@
-/** Rules of ContainerConfig (Talos' `config/types/container`, 1.14). What several containers do to each other is in `../whole-config.ts`. */
+/** Rules of ContainerConfig (Talos' `config/types/container`, 1.14). Checks across containers are in `../whole-config.ts`. */
 import { parseByteSize } from '../../values/sizes.ts';
 import { byteLength, quote } from '../checks.ts';
 import type { Reason } from '../checks.ts';
@@ -112,7 +112,7 @@ function capabilityProblem(capability: string): Reason {
     : `${quote(capability)} is not the name of a capability in capital letters`;
 }
 
-/** Network, resources and the user it runs as. */
+/** Checks the container's network, resources and user. */
 function surroundings(document: Field, context: RuleContext): void {
   const mode = at(document, 'network', 'mode');
   if (!['', 'none', 'host'].includes(text(mode)))

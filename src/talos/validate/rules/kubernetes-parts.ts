@@ -1,4 +1,4 @@
-/** Rules that Kubernetes documents and the document without kind share: node labels, annotations, taints, pod resources. */
+/** Rules shared by the Kubernetes documents and v1alpha1: node labels, annotations, taints, pod resources. */
 import { byteLength, labelValueProblem, qualifiedNameProblem, quote, taintProblem } from '../checks.ts';
 import { at, entries, text } from '../field.ts';
 import type { Field } from '../field.ts';

@@ -67,13 +67,13 @@ function apiServerArguments(document: Field, context: RuleContext): void {
 function proxyMode(document: Field, context: RuleContext): void {
   const mode = at(document, 'mode');
   if (text(mode) === 'iptables' || text(mode) === 'ipvs')
-    context.warning(mode, `the mode ${text(mode)} is on its way out: use nftables where it works`);
+    context.warning(mode, `the mode ${text(mode)} is deprecated: use nftables where it works`);
   else if (text(mode) !== '' && text(mode) !== 'nftables')
     context.error(mode, `the mode is nftables, iptables or ipvs, not ${quote(text(mode))}`);
   if (entries(at(document, 'extraArgs')).length > 0)
     context.warning(
       at(document, 'extraArgs'),
-      'arguments of kube-proxy may be without effect beside its configuration: use config',
+      'kube-proxy may ignore these arguments because it has a configuration file: use config',
     );
 }
 
@@ -190,7 +190,7 @@ function serviceAccount(document: Field, context: RuleContext): void {
 }
 
 export const TALOS_ROLES = ['os:admin', 'os:operator', 'os:reader', 'os:etcd:backup', 'os:impersonator'];
-/** From 1.13 on. */
+/** Roles added in Talos 1.13. */
 export const LATER_ROLES = ['os:image:verifier', 'os:meta:writer'];
 
 function apiAccess(document: Field, context: RuleContext): void {

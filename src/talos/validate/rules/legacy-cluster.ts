@@ -1,4 +1,4 @@
-/** Rules of the document without kind: `cluster` (Talos' `v1alpha1_validation.go`). */
+/** Rules for the v1alpha1 `cluster` section (Talos' `v1alpha1_validation.go`). */
 import { messageOf } from '../../../base/errors.ts';
 import type { TalosMinor } from '../../../catalog/versions.ts';
 import { formatGoUrl, parseGoUrl } from '../../values/go-url.ts';
@@ -34,7 +34,7 @@ export function clusterSection(document: Field, context: RuleContext): void {
     podResources(at(cluster, component, 'resources'), context);
 }
 
-/** False when Talos reports nothing further about the cluster. */
+/** Returns false if Talos would skip the remaining cluster checks. */
 function endpoint(cluster: Field, context: RuleContext): boolean {
   const controlPlane = at(cluster, 'controlPlane');
   const field = at(controlPlane, 'endpoint');
@@ -143,7 +143,7 @@ function apiServer(field: Field, context: RuleContext): void {
   }
 }
 
-/** Of control planes only; from 1.14 on only where `cluster.network` is there. */
+/** Checks the CNI of a control plane. From 1.14 on, this applies only if `cluster.network` is set. */
 export function cniSection(document: Field, context: RuleContext): void {
   const network = at(document, 'cluster', 'network');
   const cni = at(network, 'cni');
@@ -158,11 +158,11 @@ export function cniSection(document: Field, context: RuleContext): void {
   if (name === 'custom') customCni(urls, context);
   if (name === 'flannel') return;
   if (items(at(cni, 'flannel', 'extraArgs')).length > 0)
-    context.error(at(cni, 'flannel', 'extraArgs'), `arguments of flannel are without meaning for the CNI ${name}`);
+    context.error(at(cni, 'flannel', 'extraArgs'), `arguments of flannel do not apply to the CNI ${name}`);
   if (since(context, '1.13') && isTrue(at(cni, 'flannel', 'kubeNetworkPoliciesEnabled'))) {
     context.error(
       at(cni, 'flannel', 'kubeNetworkPoliciesEnabled'),
-      `settings of flannel are without meaning for the CNI ${name}`,
+      `settings of flannel do not apply to the CNI ${name}`,
     );
   }
 }

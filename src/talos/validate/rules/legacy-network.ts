@@ -1,4 +1,4 @@
-/** Rules of the document without kind: `machine.network.interfaces` (Talos' `CheckDeviceInterface`, `…Addressing`, `…Routes`). */
+/** Rules for `machine.network.interfaces` in v1alpha1 (Talos' `CheckDeviceInterface`, `…Addressing`, `…Routes`). */
 import { canonicalAddress } from '../../values/ip-text.ts';
 import { hostPortProblem, isAddressOrCidr, isBase64Of, isCidr, isIpAddress, quote } from '../checks.ts';
 import { at, integer, isSet, isTrue, items, text } from '../field.ts';
@@ -15,7 +15,7 @@ export function networkDevices(machine: Field, context: RuleContext): void {
   }
 }
 
-/** Links that belong to a bond or bridge: each to one only. */
+/** Checks that each link belongs to at most one bond or bridge. */
 function members(device: Field, owners: Map<string, string>, context: RuleContext): void {
   const name = text(at(device, 'interface'));
   const [bond, bridge] = [at(device, 'bond'), at(device, 'bridge')];
@@ -87,7 +87,7 @@ function bondModeRule(bond: Field, context: RuleContext): void {
   const known = WORDS[0]?.[1] ?? [];
   const mode = known.includes(word) ? word : 'balance-rr';
   const only = (key: string, isUsed: boolean, modes: readonly string[]): void => {
-    if (isUsed && !modes.includes(mode)) context.error(at(bond, key), `${key} is not taken in mode ${mode}`);
+    if (isUsed && !modes.includes(mode)) context.error(at(bond, key), `${key} is not allowed in mode ${mode}`);
   };
   const balancing = ['balance-tlb', 'balance-alb'];
   const arp = known.filter((name) => name !== '802.3ad' && !balancing.includes(name));
@@ -147,7 +147,7 @@ function addressing(device: Field, owners: ReadonlyMap<string, string>, context:
       `${quote(name)} belongs to ${quote(owners.get(name) ?? '')} and cannot have addresses of its own`,
     );
   if (items(list).length > 0 && text(cidr) !== '') context.error(cidr, 'cidr and addresses exclude each other');
-  if (text(cidr) !== '') context.warning(cidr, 'cidr is on its way out: use addresses');
+  if (text(cidr) !== '') context.warning(cidr, 'cidr is deprecated: use addresses');
   addresses(device, context);
   if (isSet(vip) && !isIpAddress(text(at(vip, 'ip'))))
     context.error(at(vip, 'ip'), `${quote(text(at(vip, 'ip')))} is not an IP address`);

@@ -1,4 +1,4 @@
-/** Facts that several rules of the document without kind need: its machine types, the sections that hold nothing. */
+/** Machine type helpers for the v1alpha1 rules. */
 
 /** `init` is the old word for the first control plane. */
 export function isControlPlane(machineType: string): boolean {

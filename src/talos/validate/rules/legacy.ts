@@ -1,4 +1,7 @@
-/** Rules of the document without kind: `machine` (Talos' `v1alpha1_validation.go`). `cluster` is in legacy-cluster.ts, devices are in legacy-network.ts. */
+/**
+ * Rules for the v1alpha1 `machine` section (Talos' `v1alpha1_validation.go`). `cluster` is in legacy-cluster.ts, and devices are in
+ * legacy-network.ts.
+ */
 import { canonicalPrefix } from '../../values/ip-text.ts';
 import { isSubnetFilter, quote } from '../checks.ts';
 import { at, entries, integer, isSet, isTrue, items, text, url } from '../field.ts';
@@ -41,9 +44,9 @@ function deprecated(machine: Field, context: RuleContext): void {
   if (!since(context, '1.14')) return;
   const [files, spec] = [at(machine, 'files'), at(machine, 'baseRuntimeSpecOverrides')];
   if (items(files).length > 0)
-    context.warning(files, '.machine.files is on its way out: use the documents that took its place');
+    context.warning(files, '.machine.files is deprecated: use the documents that took its place');
   if (entries(spec).length > 0)
-    context.warning(spec, '.machine.baseRuntimeSpecOverrides is on its way out: use a CRIBaseRuntimeSpecConfig');
+    context.warning(spec, '.machine.baseRuntimeSpecOverrides is deprecated: use a CRIBaseRuntimeSpecConfig');
 }
 
 function install(machine: Field, context: RuleContext): void {
@@ -60,7 +63,7 @@ function install(machine: Field, context: RuleContext): void {
   if (seen.size > 0)
     context.warning(
       at(field, 'extensions'),
-      '.machine.install.extensions is on its way out: extensions belong into the installer image',
+      '.machine.install.extensions is deprecated: extensions belong in the installer image',
     );
 }
 
@@ -99,7 +102,7 @@ function machineType(document: Field, context: RuleContext): void {
   const machine = at(document, 'machine');
   const type = at(machine, 'type');
   if (isWorker(text(type)) && text(type) !== 'worker')
-    context.warning(type, `the machine type ${quote(text(type))} is written worker`);
+    context.warning(type, `the machine type ${quote(text(type))} should be written as worker`);
   const ca = at(machine, 'ca');
   if (!isSet(ca) && items(at(machine, 'acceptedCAs')).length === 0)
     context.error(ca, '.machine.ca or .machine.acceptedCAs is required');
@@ -183,7 +186,7 @@ function diskEncryption(field: Field, context: RuleContext): void {
     if (slots.has(slot)) context.error(at(key, 'slot'), `the key slot ${slot} is used twice`);
     slots.add(slot);
     if (!['static', 'nodeID', 'kms', 'tpm'].some((kind) => isSet(at(key, kind))))
-      context.error(key, `the key in slot ${slot} is of no kind: write one of static, nodeID, kms, tpm`);
+      context.error(key, `the key in slot ${slot} has no type: write one of static, nodeID, kms, tpm`);
   }
 }
 

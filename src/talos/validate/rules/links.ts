@@ -101,7 +101,7 @@ function interfaceName(field: Field, context: RuleContext): void {
   if (name === '') context.error(field, 'a name is required');
   else if (byteLength(name) > 15) context.error(field, 'the name of a link is at most 15 bytes long');
   else if (name === '.' || name === '..') context.error(field, `${quote(name)} is not a name for a link`);
-  else if (/[/:]/.test(name)) context.error(field, 'the name of a link holds neither / nor :');
+  else if (/[/:]/.test(name)) context.error(field, 'a link name must not contain / or :');
   else if (/[\s\p{C}\p{Z}]/u.test(name))
-    context.error(field, 'the name of a link holds neither white space nor control characters');
+    context.error(field, 'a link name must not contain white space or control characters');
 }

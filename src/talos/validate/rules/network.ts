@@ -53,7 +53,7 @@ function hcloud(document: Field, context: RuleContext): void {
   if (text(at(document, 'apiToken')) === '') context.error(at(document, 'apiToken'), 'an API token is required');
 }
 
-/** `auto: off` alone, which leaves the name to DHCP or the platform: taken from these patch releases on. */
+/** The first patch releases that accept `auto: off` without a hostname, which leaves the name to DHCP or the platform. */
 const OFF_ALONE: Readonly<Record<string, number>> = { '1.12': 9, '1.13': 3 };
 
 function hostname(document: Field, context: RuleContext): void {
@@ -96,7 +96,7 @@ function linkAlias(document: Field, context: RuleContext): void {
   const percent = text(name).indexOf('%');
   if (text(name) === '') context.error(name, 'a name is required');
   else if (since(context, '1.13') && percent >= 0 && (percent === 0 || text(name).slice(percent + 1) !== 'd')) {
-    context.error(name, 'a name for several links ends in %d, after something else');
+    context.error(name, 'a name for several links must be a prefix followed by %d');
   }
   const match = at(document, 'selector', 'match');
   if (text(match) === '') {

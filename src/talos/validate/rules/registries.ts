@@ -47,7 +47,7 @@ function tls(document: Field, context: RuleContext): void {
     for (const problem of pairProblems(identityField)) context.error(problem.field, problem.reason);
     return;
   }
-  // Before 1.14 the pair is in base64, and both are read.
+  // Before 1.14 the certificate and key are base64-encoded, and Talos parses both.
   const [crt, key] = [at(identityField, 'crt'), at(identityField, 'key')];
   if (!isCertificate(decoded(crt))) context.error(crt, 'the client certificate cannot be read');
   if (!isPrivateKey(decoded(key))) context.error(key, 'the client key cannot be read');
@@ -62,7 +62,7 @@ interface PairProblem {
   readonly reason: string;
 }
 
-/** `cert` and `key` of a pair in PEM text, as 1.14's documents hold them. */
+/** Checks a `cert` and `key` pair in plain PEM, the format of 1.14 documents. */
 export function pairProblems(pair: Field): readonly PairProblem[] {
   const [cert, key] = [at(pair, 'cert'), at(pair, 'key')];
   const problems: PairProblem[] = [];
@@ -100,7 +100,7 @@ function customization(document: Field, context: RuleContext): void {
   const problem = qualifiedNameProblem(text(name));
   if (problem !== undefined) context.error(name, `the name is not valid: ${problem}`);
   if (text(name) === 'customization')
-    context.error(name, 'the name "customization" is kept for the file of the document without kind');
+    context.error(name, 'the name "customization" is reserved for the file that the v1alpha1 document sets');
 }
 
 function identity(document: Field, context: RuleContext): void {

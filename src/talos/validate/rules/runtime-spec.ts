@@ -1,6 +1,6 @@
 /**
- * Overrides of the base OCI runtime spec: Talos turns them into JSON and refuses what does not fit the spec's Go types
- * (`json.Unmarshal` into `specs.Spec`). Keys that the spec does not have are ignored there, and so here.
+ * Validates overrides of the base OCI runtime spec against its Go types, as Talos does (`json.Unmarshal` into `specs.Spec`). Unknown keys are
+ * ignored.
  */
 import { documentTable, withoutPointer } from '../../documents/tables.ts';
 import type { Shapes, TypeRef } from '../../documents/tables.ts';
@@ -11,7 +11,7 @@ import type { RuleContext } from '../rule.ts';
 export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
   const unsayable = notJson(overrides);
   if (unsayable !== undefined) {
-    context.error(unsayable, 'it cannot be said in JSON');
+    context.error(unsayable, 'the value cannot be represented in JSON');
     return;
   }
   const { root, types } = documentTable(context.minor).runtimeSpec;
@@ -89,7 +89,7 @@ function wholeOf(value: GoValue): bigint | undefined {
   return BigInt(value.value);
 }
 
-/** Keys that are not all texts, and numbers that JSON cannot have. */
+/** Finds a value that JSON cannot represent: a map with non-string keys, or a non-finite number. */
 function notJson(field: Field): Field | undefined {
   const { value } = field;
   if (typeof value !== 'object' || value === null) return undefined;

@@ -59,7 +59,7 @@ function etcFile(document: Field, context: RuleContext): void {
   const path = text(name);
   if (path === '') context.error(name, 'a name is required: the path of the file below /etc');
   else if (!isLocalPath(path) || path.startsWith('.'))
-    context.error(name, `${quote(path)} must be a path below /etc, without / or . in front and without leaving it`);
+    context.error(name, `${quote(path)} must be a relative path that stays inside /etc and does not start with a dot`);
   else if (
     MANAGED_FILES.has(path) ||
     MANAGED_FOLDERS.some((folder) => path === folder || path.startsWith(`${folder}/`))
@@ -108,7 +108,7 @@ function kmsgLog(document: Field, context: RuleContext): void {
   else if (portOf(parsed) === '') context.error(field, 'the URL needs a port');
 }
 
-/** Pressure by QoS class came with a patch release. */
+/** The pressure variables per QoS class were added in Talos 1.12.2. */
 function tooNew(expression: string, { minor, patch }: RuleContext): string | undefined {
   const word = /\b(?:d_)?qos_memory_\w+|\bmultiply_qos_vectors\b/.exec(expression)?.[0];
   return word === undefined || minor !== '1.12' || patch >= 2 ? undefined : `Talos knows ${word} from 1.12.2 on`;
@@ -182,7 +182,7 @@ function imagePattern(field: Field, context: RuleContext): void {
     context.error(field, 'an image pattern is required');
     return;
   }
-  // 1.13 began to warn within the minor; which patch release did is not recorded.
+  // These warnings were added in an unknown patch release of 1.13.
   if (context.minor === '1.13' && context.patch === 0) return;
   const slash = pattern.indexOf('/');
   if (pattern.includes('@')) context.warning(field, 'the pattern is not compared with digests');

@@ -62,7 +62,7 @@ function directory(document: Field, context: RuleContext): void {
   if (isEncrypted(document))
     context.error(at(document, 'encryption'), 'a volume of type directory takes no encryption');
   const mount = at(document, 'mount');
-  // From 1.14 on `secure` is taken; 1.13 takes nothing; 1.12 looked at none of it.
+  // Talos 1.14 allows only `secure`, 1.13 allows no mount options, and 1.12 does not check them.
   if (since(context, '1.14') && isSet(at(mount, 'disableAccessTime'))) {
     context.error(at(mount, 'disableAccessTime'), 'a volume of type directory takes no mount.disableAccessTime');
   } else if (context.minor === '1.13' && !isZero(mount)) {
@@ -140,7 +140,7 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
   if (!needs.hasSizes) {
     const given = [least, most].find((size) => !isZero(size)) ?? [at(field, 'grow')].find(isSet);
     if (given !== undefined)
-      context.error(given, 'minSize, maxSize and grow are not taken here: the whole disk is used');
+      context.error(given, 'minSize, maxSize and grow are not allowed here: the whole disk is used');
     return;
   }
   if (isZero(least) && isZero(most)) {
@@ -151,7 +151,7 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
   if (sizeText(least).startsWith('-') && since(context, '1.13')) context.error(least, 'minSize cannot be negative');
 }
 
-/** Relative and negative (all but) sizes are known only on the node. */
+/** Percentages and negative sizes depend on the disk, so they are not compared. */
 function isGreater(least: Field, most: Field): boolean {
   const [low, high] = [sizeText(least), sizeText(most)];
   if (low === '' || high === '' || high.includes('%') || high.startsWith('-')) return false;
@@ -178,7 +178,7 @@ function filesystem(field: Field, context: RuleContext): void {
     );
     return;
   }
-  // Nothing written means xfs.
+  // The default file system is xfs.
   if (type === 'xfs' || type === 'none') return;
   if (isTrue(at(field, 'projectQuotaSupport')))
     context.error(at(field, 'projectQuotaSupport'), 'project quotas need xfs');
@@ -207,7 +207,7 @@ function encryptionKey(key: Field, slots: Set<number>, context: RuleContext): vo
   if (slots.has(slot)) context.error(at(key, 'slot'), `the key slot ${slot} is used twice`);
   slots.add(slot);
   if (!['static', 'nodeID', 'kms', 'tpm'].some((kind) => isSet(at(key, kind)))) {
-    context.error(key, `the key in slot ${slot} is of no kind: write one of static, nodeID, kms, tpm`);
+    context.error(key, `the key in slot ${slot} has no type: write one of static, nodeID, kms, tpm`);
   }
   for (const pcr of items(at(key, 'tpm', 'options', 'pcrs'))) {
     if (integer(pcr) < 0 || integer(pcr) > 23)
