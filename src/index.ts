@@ -1,4 +1,4 @@
-/** What `import 'ichor'` gives: the machinery behind the commands, text in, text and findings out. Semantic versioning covers it. */
+/** The public API of the `ichor` package, covered by semantic versioning. */
 export { IchorError, ERROR_CODES, type IchorErrorCode, type SourcePosition } from './base/errors.ts';
 export { loadConfigured as loadCluster } from './render/configured.ts';
 export { hasErrors, type LoadResult } from './spec/load.ts';

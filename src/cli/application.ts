@@ -1,6 +1,6 @@
 /**
- * The tree of commands: main verbs are flat, the tools without a cluster file are below a noun. The flags of a command are loaded only when
- * it is called, and its code only when it is run.
+ * Builds the command tree. Main verbs are top-level, and tools that need no cluster file are grouped under a noun. Flags and implementations
+ * load lazily.
  */
 import { buildApplication, buildCommand, buildRouteMap, run, type Application, type RouteMap } from '@stricli/core';
 import { EXAMPLES } from '../reference/examples.ts';
@@ -14,15 +14,15 @@ import { takingAddresses, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
 
-/** Runs the command that the words after `ichor` name. */
+/** Runs a command line, given the arguments after `ichor`. */
 export async function runWords(typed: readonly string[], context: IchorContext): Promise<void> {
   const words = withNodeFirst(typed);
   await run(await applicationFor(words, context), words, { ...context, words });
 }
 
 /**
- * For this command line: the other commands have only their names, for completion and for "did you mean". With a context, errors are
- * printed as JSON where the command line asks for it.
+ * Builds the application with only the invoked command loaded. The others are stubs, for completion and "did you mean". `context` enables JSON
+ * error output.
  */
 export async function applicationFor(
   words: readonly string[],
@@ -51,13 +51,13 @@ export async function applicationFor(
   );
 }
 
-/** Whether the command that these words name has the flag. */
+/** True if the command that the arguments select accepts the flag. */
 function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly string[], flag: string): boolean {
   if (target === undefined || 'usesFlag' in target) return target?.usesFlag(flag, 'allow-kebab-for-camel') === true;
   return hasFlag(target.getRoutingTargetForInput(word) ?? target.getDefaultCommand(), rest, flag);
 }
 
-/** The same command, or all below it, with help that has examples and fits a terminal. */
+/** Wraps a command or group so that its help has examples and fits the terminal. */
 function fitted(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp(args)))}${renderExamples(name, args.ansiColor)}`;
@@ -72,15 +72,15 @@ function fitted(target: Target, name: string): Target {
   };
 }
 
-/** That a switch is off by default says nothing, and `[separator = ,]` is the parser's own language. */
+/** Removes the redundant `[default = false]` from help, and rewords `separator = ,`. */
 function withoutParserNotes(help: string): string {
-  // The notes in brackets may be dimmed.
+  // The patterns allow for ANSI codes, since the notes may be dimmed.
   return help
     .replaceAll(/ +\[(?:\p{Cc}\[\d+m)?default =(?:\p{Cc}\[\d+m)? false\]/gu, '')
     .replaceAll(/separator =(\p{Cc}\[\d+m)? ,/gu, 'comma-separated$1');
 }
 
-/** They come last, where they stay on the screen below a long list of flags. A line is never wrapped, so that it can be copied. */
+/** Examples come last, so that they stay visible after a long flag list. They are never wrapped, so that they can be copied. */
 function renderExamples(name: string, hasColour: boolean): string {
   const lines = (EXAMPLES[name] ?? []).map(([line, purpose]) => `  # ${purpose}\n  ${line}\n`);
   return lines.length === 0 ? '' : `\n${hasColour ? '\u001B[4mEXAMPLES\u001B[24m' : 'EXAMPLES'}\n${lines.join('\n')}`;

@@ -1,4 +1,4 @@
-/** Explains mistakes in a command line in the terms of this program: the flag as it is typed, and what to type instead. */
+/** Explains command-line errors, and suggests what to type instead. */
 import { ArgumentScannerError, formatMessageForArgumentScannerError } from '@stricli/core';
 import { messageOf } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
@@ -40,7 +40,7 @@ export function renderArgumentError(
 }
 
 const PROGRAM_HINTS: Readonly<Record<string, string>> = {
-  talosctl: 'Write -- before what talosctl gets: `ichor talosctl NODE -- get members -o yaml`.',
-  kubectl: 'Write -- before what kubectl gets: `ichor kubectl -- get pods -A`.',
+  talosctl: 'Write -- before the arguments for talosctl: `ichor talosctl NODE -- get members -o yaml`.',
+  kubectl: 'Write -- before the arguments for kubectl: `ichor kubectl -- get pods -A`.',
 };
 const HELP_HINT = 'The command with --help shows its arguments and flags.';

@@ -16,7 +16,7 @@ import { loadFile } from '../app/project/cluster-file.ts';
 /** Commands other than `check` show this many warnings of a rule. */
 const SHOWN_PER_RULE = 2;
 
-/** For commands that run on while a person edits: each call gives the file as it is now, loaded anew only when one that it is made of has changed. */
+/** Returns a reader for long-running commands. It reloads the cluster only if one of its files has changed. */
 export function createFileReader(context: IchorContext, file: string): () => Promise<LoadResult> {
   let last: { readonly texts: ReadonlyMap<string, string | undefined>; readonly result: LoadResult } | undefined;
   return async () => {
@@ -33,7 +33,7 @@ export function createFileReader(context: IchorContext, file: string): () => Pro
   };
 }
 
-/** The cluster, for a command that only reads. It prints the file's warnings only beside errors, which end the command. */
+/** Loads the cluster for a read-only command. Warnings are printed only if there are also errors, which end the command. */
 export async function requireCluster(context: IchorContext, file: string | undefined): Promise<Cluster> {
   const loaded = await loadFile(context, file);
   if (loaded.cluster !== undefined && !hasErrors(loaded.findings)) return loaded.cluster;
@@ -41,8 +41,8 @@ export async function requireCluster(context: IchorContext, file: string | undef
 }
 
 /**
- * The cluster, for a command that plans, changes or serves it. It prints errors and warnings, and errors end the command.
- * `otherWay` says what can be done with a file that is understood and has errors.
+ * Loads the cluster and prints its warnings and errors. Errors end the command. `otherWay` is extra advice for a file that parses but has
+ * errors.
  */
 export async function requireClusterAndWarn(
   context: IchorContext,
@@ -62,7 +62,7 @@ export async function requireClusterAndWarn(
   return cluster;
 }
 
-/** For a command whose plan counts the file's warnings: printed in full, they would push it off the screen. */
+/** Collects the file's warnings instead of printing them, so that they do not push the plan off the screen. The plan shows their count. */
 export function holdingWarnings(
   context: IchorContext,
   flags: { readonly output: string; readonly verbose: boolean },
@@ -80,7 +80,7 @@ function tell(context: IchorContext, findings: readonly Finding[], isBroken: boo
   } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, talkColours(context)));
 }
 
-/** Commands that take the file as an argument take --file as well, as all others do. */
+/** Accepts the cluster file either as an argument or with --file. */
 export function namedFile(flags: FileFlags, argument: string | undefined): string | undefined {
   if (flags.file === undefined || argument === undefined) return flags.file ?? argument;
   throw new IchorError('invalid-input', `two cluster files are named: ${argument} and --file ${flags.file}`, {

@@ -1,6 +1,6 @@
 /**
- * Files with the code that V8 compiled of the program. V8 itself compares the length of the source, and looks no further: damaged code, or that of
- * another build, crashes Node.js. So each file ends with a digest of the build and of the code.
+ * Reads and writes V8 code cache files. V8 checks only the source length, so a damaged or mismatched cache crashes Node.js. Each file
+ * therefore ends with a checksum of the build and the code.
  */
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib';
 
 const DIGEST_BYTES = 4;
 
-/** Undefined where there is no file, and where it is damaged or of another build. */
+/** Returns undefined if the file is missing, damaged or from another build. */
 export function readCode(path: string, build: string, embedded?: Buffer): Buffer | undefined {
   try {
     const file = embedded ?? readFileSync(path);
@@ -19,12 +19,12 @@ export function readCode(path: string, build: string, embedded?: Buffer): Buffer
   }
 }
 
-/** For a file in a user's cache: a person who can write it decides what the program does. */
+/** Reads a cache file only if no other user can write it, since its contents are executed. */
 export function readOwnCode(path: string, build: string): Buffer | undefined {
   return isOwn(dirname(path)) && isOwn(path) ? readCode(path, build) : undefined;
 }
 
-/** Replaces the file as a whole. Where that is not possible, the next run compiles again. */
+/** Replaces the cache file atomically. */
 export function keepCode(path: string, build: string, code: Buffer): void {
   const folder = dirname(path);
   const fresh = `${path}.${process.pid}`;
@@ -38,11 +38,11 @@ export function keepCode(path: string, build: string, code: Buffer): void {
       rmSync(fresh, { force: true });
     }
   } catch {
-    // As said above.
+    // The cache is optional: the next run compiles again.
   }
 }
 
-/** Only this user can write it. With `sudo` the home may still be that of another one. */
+/** True if only the current user can write the path. Under `sudo`, HOME may belong to another user. */
 function isOwn(path: string): boolean {
   try {
     const { uid, mode } = statSync(path);

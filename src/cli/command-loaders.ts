@@ -1,4 +1,4 @@
-/** Where each command is defined. Keep this apart from commands.ts: that file is part of the loader, which would then bundle every command. */
+/** Lazy loaders for all commands. Keep them out of commands.ts: that file is part of the startup loader, which would then bundle every command. */
 import type { Command, RouteMap } from '@stricli/core';
 import type { CommandName } from './commands.ts';
 import type { IchorContext } from './context.ts';

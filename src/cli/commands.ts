@@ -1,6 +1,6 @@
 /** The names and purposes of the top-level commands. Every start of the program loads this file, so it imports nothing. */
 
-/** One line each. That of a `common` command has at most 57 characters. */
+/** One-line summaries. A `common` command's summary may have at most 57 characters. */
 export const BRIEFS = {
   init: 'Write a first cluster file',
   check: 'Validate the cluster file',
@@ -68,7 +68,7 @@ export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'ra
   },
 };
 
-/** Those whose JSON is a plan with `--dry-run`, and else events. */
+/** Commands whose JSON output is an event stream, or a plan with `--dry-run`. */
 export const OPERATION_COMMANDS = [
   'reboot',
   'shutdown',

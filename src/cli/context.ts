@@ -1,7 +1,4 @@
-/**
- * What a command may use of the process: streams, environment, time, randomness and the signal of Ctrl-C. Tests pass their own and
- * read back what was written.
- */
+/** A command's access to the process: streams, environment, randomness and the Ctrl-C signal. Tests supply their own context to capture output. */
 import type { CommandContext, StricliProcess } from '@stricli/core';
 import type { Surroundings } from '../app/environment/surroundings.ts';
 import type { Host } from '../app/environment/host.ts';
@@ -10,24 +7,24 @@ import type { Finding } from '../spec/finding.ts';
 export interface OutputStream {
   write(text: string): void;
   readonly isTTY?: boolean;
-  /** 0 where the terminal does not know its size. */
+  /** 0 if the terminal does not know its size. */
   readonly columns?: number | undefined;
   readonly rows?: number | undefined;
 }
 
 export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
-  /** Absent: `--world` chooses between the real ones and those of a world file. */
+  /** Overrides the surroundings. If absent, `--world` selects real or simulated ones. */
   readonly surroundings?: Surroundings;
-  /** Where it is set, warnings of a cluster file without errors are collected here instead of printed. */
+  /** If set, collects a valid cluster file's warnings instead of printing them. */
   readonly heldWarnings?: Finding[];
   /** The command line after `ichor`. */
   readonly words?: readonly string[];
   /** Reads everything from standard input. */
   readStdin(maxBytes?: number): Promise<string>;
   /**
-   * Gives the terminal to another program until it ends, and resolves with its exit code. Ctrl-C is the program's own business meanwhile. The
-   * environment is added to that of this process.
+   * Runs a program on this terminal, and resolves with its exit code. The program handles Ctrl-C itself. `env` extends this process's
+   * environment.
    */
   runProgram(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<number>;
 }

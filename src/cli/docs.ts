@@ -1,4 +1,4 @@
-/** The help of a command: the same sentence as in the list of commands first, then the facts that one needs to use it. */
+/** Builds a command's help: its one-line summary, followed by the details. */
 
 export interface CommandDocs {
   readonly brief: string;

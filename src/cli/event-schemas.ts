@@ -1,7 +1,4 @@
-/**
- * Schemas of the output that commands print line by line while they run. A kind of event that is missing here, or was removed, is an error
- * of the compiler.
- */
+/** Schemas of streamed JSON output. A missing or obsolete event kind is a compile error. */
 import * as z from 'zod';
 import { ERROR_CODES } from '../base/errors.ts';
 import type { EventBody } from '../lifecycle/core/index.ts';
@@ -11,7 +8,7 @@ import type { ConfigServerFact } from '../netboot/http/event.ts';
 const text = z.string();
 const count = z.number();
 
-/** The schemas of all kinds as one. */
+/** Builds a union of schemas, discriminated by `kind`. */
 function oneOf<Kind extends string>(head: z.ZodRawShape, kinds: Readonly<Record<Kind, z.ZodRawShape>>): z.ZodType {
   const all = Object.entries<z.ZodRawShape>(kinds).map(([kind, shape]) =>
     z.looseObject({ ...head, kind: z.literal(kind), ...shape }),
@@ -29,7 +26,7 @@ export const condition = z.looseObject({
   hint: text.optional(),
 });
 
-/** Of a run: `apply`, `rehearse`, `wipe`, `recover`. */
+/** The schema of run events, as printed by `apply`, `rehearse`, `wipe` and `recover`. */
 export function runEvent(plan: z.ZodType): z.ZodType {
   return oneOf<EventBody['kind']>(
     { runId: text, seq: z.int().min(1), time: count, node: text.optional(), step: text.optional() },
@@ -102,7 +99,7 @@ export const netbootEvent = oneOf<NetbootFact['kind'] | 'listening'>(
   },
 );
 
-/** `ichor sim`: first what is there, then lines of consoles, calls that a fault befell, and answers to commands. */
+/** The output of `ichor sim`: the machine list, then console lines, fault hits and command replies. */
 export const simulatorLine = z.union([
   z.looseObject({
     world: text,

@@ -54,7 +54,7 @@ interface ErrorOutput {
   readonly findings?: readonly unknown[];
 }
 
-/** Undefined for an exit that its own output has explained. */
+/** Returns undefined for an `Exit` whose command has already printed its result. */
 function errorOutput(reason: unknown): ErrorOutput | undefined {
   if (reason instanceof Exit) return reason.error && { ...reason.error, exit: reason.code };
   const exit = exitCodeOf(reason);
@@ -66,7 +66,7 @@ function errorOutput(reason: unknown): ErrorOutput | undefined {
   return { code, exit, message, ...(hint !== undefined && { hint }), ...(where !== undefined && { where }) };
 }
 
-/** `-o` names a file where talosctl has it so; there is no output as JSON then. */
+/** True if the arguments request JSON. In some talosctl-compatible commands, `-o` names a file instead. */
 function wantsJson(words: readonly string[]): boolean {
   const isFile = /^(config (generate|patch)|secrets (generate|import|decrypt)) /.test(`${words.join(' ')} `);
   return words.some((word, index) => {

@@ -1,4 +1,4 @@
-/** How errors leave the program: one text for people, one exit code for scripts. */
+/** Converts errors into messages and exit codes. */
 import { ERROR_CODES, IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
 import { isFileTrouble, whyFile } from '../base/file-trouble.ts';
 import type { Finding } from '../spec/finding.ts';
@@ -10,13 +10,13 @@ export interface ToldError {
 }
 
 /**
- * Thrown by a command that has already said everything on the right stream and only has an exit code left to give
- * (`check` with findings, `plan` with changes pending).
+ * Thrown by a command that has finished its output and only needs a non-zero exit code, such as `check` with errors or `plan` with pending
+ * changes.
  */
 export class Exit extends Error {
   override readonly name = 'Exit';
   readonly code: number;
-  /** For `--output json`, where the command has told people but given no data. */
+  /** The error to print with `--output json`, if the command has printed only text. */
   readonly error: ToldError | undefined;
 
   constructor(code: number, error?: ToldError) {
@@ -33,7 +33,7 @@ export function exitCodeOf(reason: unknown): number {
   return ERROR_CODES.internal.exit;
 }
 
-/** `error: what` with place and hint on lines of their own; a defect of Ichor shows its stack, to be reported. */
+/** Formats an error with its location and hint. An internal error includes its stack trace, for bug reports. */
 export function renderFailure(reason: unknown): string {
   if (reason instanceof Exit) return '';
   if (isFileTrouble(reason))

@@ -12,7 +12,7 @@ export const fileArgument = {
 export type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<void>;
 type RunWithFile<Flags> = (this: IchorContext, flags: Flags, file?: string) => void | Promise<void>;
 
-/** For the `loader` of a command that knows flags only. */
+/** Wraps a command's loader so that it accepts the cluster file as an argument. */
 export function takingFile<Flags extends FileFlags>(
   load: () => Promise<Run<Flags>>,
 ): () => Promise<RunWithFile<Flags>> {
@@ -54,7 +54,7 @@ export interface FleetFlags extends FileFlags {
   readonly confirm?: readonly string[];
 }
 
-/** As `takingFile`. With several files or a folder the command runs for each cluster. */
+/** Like `takingFile`, but also accepts several files or a folder, and runs the command for each cluster. */
 export function takingFiles<Flags extends FleetFlags>(
   verb: FleetVerb,
   load: () => Promise<Run<Flags>>,

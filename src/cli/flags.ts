@@ -1,7 +1,4 @@
-/**
- * Flags that several commands share. stricli has no flags of the whole application, so that each command spreads these into its own;
- * names, meaning and defaults stay the same everywhere.
- */
+/** Flags that several commands share. stricli has no global flags, so each command spreads these into its own. */
 import { IchorError } from '../base/errors.ts';
 import { DNS_NAME, parseIp } from '../spec/ip.ts';
 import type { At } from '../app/nodes/access.ts';
@@ -80,7 +77,7 @@ export interface WorldFlags {
   readonly at?: readonly At[];
 }
 
-/** For the commands that submit schematics and have no other `--confirm`. */
+/** Flags for commands that use `--confirm` only to submit schematics. */
 export interface PublishFlags {
   readonly confirm?: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** Runs a command for one cluster file on each cluster of a fleet. */
+/** Runs a single-cluster command on each cluster of a fleet. */
 import { findFleet, type FleetMember } from '../app/project/fleet.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
@@ -9,7 +9,7 @@ import type { FleetFlags, FleetVerb, Run } from './file-argument.ts';
 import { print, printJson, printJsonLine, say } from './output.ts';
 import { renderFleet, summaryOf } from './terminal/fleet.ts';
 
-/** The first of these that any cluster has is the exit code of all. A defect of Ichor comes before them. */
+/** Exit codes by severity. The fleet exits with the worst one; an internal error outranks them all. */
 const WORST_FIRST = [130, 1, 4, 3, 5, 2, 0];
 const FOR_ONE_CLUSTER = ['file', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
 const PARALLEL = 8;
@@ -52,7 +52,7 @@ export async function runFleet<Flags extends FleetFlags>(
   if (worst !== 0) throw new Exit(worst);
 }
 
-/** Any exit code but 0 stops it: a cluster that still differs from its file has not shown that the change works. */
+/** Applies clusters one at a time, and stops at any non-zero exit code: a cluster that still differs has not proven the change. */
 async function applyInTurn<Flags extends FleetFlags>(
   call: Call<Flags>,
   members: readonly FleetMember[],
@@ -70,7 +70,7 @@ async function applyInTurn<Flags extends FleetFlags>(
   }
 }
 
-/** By the alphabet production would come before staging, so a folder needs `--order`. */
+/** A folder requires `--order`, since alphabetical order would put production before staging. */
 function inOrder(
   members: readonly FleetMember[],
   order: readonly string[] | undefined,
@@ -82,7 +82,7 @@ function inOrder(
   const first = [...new Set(order)].map((name) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined)
-      throw new IchorError('invalid-input', `--order names ${name}, which is none of the clusters`, { hint });
+      throw new IchorError('invalid-input', `--order names ${name}, which is not one of the clusters`, { hint });
     return member;
   });
   return [...first, ...members.filter((member) => !first.includes(member))];
@@ -135,7 +135,7 @@ function refuseFlags(flags: FleetFlags): void {
     });
 }
 
-/** Clusters often have nodes of the same names. */
+/** Requires each consent to name its cluster, since clusters often share node names. */
 function refuseConsents({ confirm = [] }: FleetFlags, members: readonly FleetMember[]): void {
   const vague = confirm.find((word) => !members.some(({ name }) => word.startsWith(`${name}/`) && word.includes(':')));
   if (vague !== undefined)

@@ -1,13 +1,10 @@
-/**
- * What Ichor answers before any command is known: its help and its version. They need no parser and none of the program, so that
- * `ichor --help` answers at once.
- */
+/** Prints top-level help and the version without loading the parser or any command, so that `ichor --help` is instant. */
 import { BRIEFS, HELP_GROUPS, type CommandName } from './commands.ts';
 import { fitHelp } from './terminal/help.ts';
 
 const USAGE = 'Usage: ichor COMMAND [FLAGS]    Run Talos Linux clusters from one file.';
 
-/** Undefined when the words ask for something else. `ichor help all` arrives as `all --help`. */
+/** Returns undefined unless the arguments request help or the version. `ichor help all` arrives as `all --help`. */
 export async function readFrontPage(words: readonly string[], hasColour: () => boolean): Promise<string | undefined> {
   const [word = '--help'] = words;
   if (words.join(' ') === 'all --help') return renderAllHelp(hasColour());

@@ -12,7 +12,7 @@ import { askerOf } from './cluster/approval.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 
-/** `confirmed`: the words of `--confirm`. */
+/** `confirmed` holds the `--confirm` values. */
 export function openImageFetcher(
   context: IchorContext,
   surroundings: Surroundings,
@@ -40,7 +40,7 @@ export function openImageFetcher(
   });
 }
 
-/** One line a tenth, from the start again with the next file: also readable in a log. */
+/** Prints a line for every 10 % of each download, which also reads well in a log. */
 export function tellProgress(context: IchorContext): (progress: DownloadProgress) => void {
   let shown = 0;
   return ({ receivedBytes, totalBytes, bytesPerSecond, remainingMs }) => {

@@ -19,16 +19,13 @@ export async function readInput(context: IchorContext, file: string, maxBytes?: 
   }
 }
 
-/** Patches in their order. One of comments only has nothing to say yet. */
+/** Reads patches in order, skipping those that contain only comments. */
 export async function readPatches(context: IchorContext, patches: readonly string[]): Promise<readonly string[]> {
   const texts = await Promise.all(patches.map((patch) => readPatch(context, patch)));
   return texts.filter((text) => !isEmptyYaml(text));
 }
 
-/**
- * A patch as talosctl takes it: `@file`, or text. What looks like a file name is read as one: text without a line break, blank or leading
- * bracket.
- */
+/** Reads a patch as talosctl does: `@file`, or inline text. Text without a newline, space or leading bracket is treated as a file name. */
 async function readPatch(context: IchorContext, patch: string): Promise<string> {
   if (patch.startsWith('@')) return readInput(context, patch.slice(1));
   const isFileName = !/[\n ]/.test(patch) && !patch.startsWith('[') && !patch.startsWith('{');

@@ -1,10 +1,10 @@
-/** Invisible characters in patches: most often the reason why one is refused, and sometimes why it does something else than it says. */
+/** Reports invisible characters in patches, which can make a patch fail or behave unexpectedly. */
 import { IchorError } from '../base/errors.ts';
 import { invisibleCharacters } from '../base/yaml-mistakes.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 
-/** Does the work with the patches; names the first such character where that fails, and warns of it where it does not. */
+/** Runs `work` and reports the first invisible character: as a hint if the work fails, otherwise as a warning. */
 export function withVisible<T>(context: IchorContext, patches: readonly string[], work: () => T): T {
   const [found] = patches.flatMap(invisibleCharacters);
   if (found === undefined) return work();

@@ -1,4 +1,4 @@
-/** Flags that say where a server listens, and how others call it. */
+/** Parses the flags for a server's listen address and public URL. */
 import { isIP } from 'node:net';
 import { IchorError } from '../base/errors.ts';
 import type { ListenAddress } from '../base/listen.ts';
@@ -12,7 +12,7 @@ export function listenAddress(text: string): ListenAddress {
   });
 }
 
-/** `https://10.0.4.2:8443`: how others call a server, without anything behind it. `flag` is the one that it was given with. */
+/** Validates a bare origin such as `https://10.0.4.2:8443`. `flag` is used in the error message. */
 export function serverOrigin(text: string, flag: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isBare = url?.pathname === '/' && url.search === '' && url.username === '' && url.hash === '';

@@ -1,12 +1,10 @@
-/**
- * The program: help and version are answered at once, for anything else the commands are loaded and the one that is meant is run.
- */
+/** The entry point. Prints help and the version directly; otherwise loads and runs the command. */
 import { hasColour } from './context.ts';
 import { readFrontPage } from './front-page.ts';
 
 async function main(): Promise<void> {
   const [first, ...rest] = process.argv.slice(2);
-  // `ichor help plan` is what other programs taught people to type.
+  // Treat `ichor help plan` as `ichor plan --help`.
   const words = first === undefined ? [] : first === 'help' ? [...rest, '--help'] : [first, ...rest];
   const page = await readFrontPage(words, () => hasColour(process, process.stdout));
   if (page === undefined) {

@@ -30,11 +30,11 @@ interface NodeNamingFlags {
   readonly keep?: unknown;
 }
 
-/** The same command, whose code gets a node's name wherever its address was typed. The file is read for this only if one may have been. */
+/** Wraps a command so that node addresses are replaced with names. The cluster file is read only if an argument looks like an address. */
 export function takingAddresses(command: Command<IchorContext>, name: string): Command<IchorContext> {
   const { positional } = command.parameters;
   const first = positional?.kind === 'tuple' ? positional.parameters[0] : positional?.parameter;
-  // Such a command may have several clusters, and selects its nodes in each. `add` names a new node.
+  // Skip commands that take cluster files as arguments, since they select nodes per cluster. Also skip `add`, which names a new node.
   if (first?.placeholder === 'cluster.yaml' || name === 'add' || !command.usesFlag('file', 'original')) return command;
   const isNodeFirst = first?.placeholder?.startsWith('NODE') === true || name === 'explain';
   return {
@@ -54,7 +54,7 @@ export function takingAddresses(command: Command<IchorContext>, name: string): C
   };
 }
 
-/** A word that is no node's address stays as it is. The command reports it, and a file that cannot be read. */
+/** Returns a function that maps addresses to node names. Unknown values and unreadable files are left for the command to report. */
 async function readNames(context: IchorContext, { file, at }: NodeNamingFlags): Promise<(typed: unknown) => unknown> {
   const { findNode, loadFile } = await import('../app/project/cluster-file.ts');
   const cluster = (await loadFile(context, file).catch(() => undefined))?.cluster;

@@ -17,9 +17,9 @@ export interface ObservationFile extends SeenConfigs {
   readonly v: 1;
   readonly cluster: string;
   readonly observation: Observation;
-  /** Those of the file that the Nodes were compared with. Earlier releases did not write them. */
+  /** The cluster file's worker taints at the time of the observation. Absent in files from older releases. */
   readonly taints?: WorkerTaints;
-  /** Nor these. */
+  /** Absent in files from older releases. */
   readonly addons?: SeenAddons;
 }
 
@@ -51,7 +51,7 @@ export function readObservationFile(cwd: string, file: string, cluster: string):
   throw new IchorError('invalid-input', `${file} is an observation of the cluster ${value.cluster}, not of ${cluster}`);
 }
 
-/** An earlier Ichor has read fewer facts. */
+/** Marks facts that an older Ichor did not record as unread. */
 function withAllFacts(observation: Observation): Observation {
   const unread = factsUnread('it is not in the observation');
   return { ...observation, nodes: observation.nodes.map((node) => ({ ...node, facts: { ...unread, ...node.facts } })) };

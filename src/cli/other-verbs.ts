@@ -1,4 +1,4 @@
-/** Commands of talosctl and talhelper, and what does the same here. Hands type what they know. */
+/** Hints for users who type a talosctl or talhelper command out of habit. */
 import { shellWord } from '../base/shell-word.ts';
 const HERE: Readonly<Record<string, string>> = {
   upgrade:
@@ -26,14 +26,12 @@ const OF_A_NODE = new Set(
   ),
 );
 
-/** Undefined for a word that is no command of theirs. */
+/** Suggests Ichor's equivalent. Undefined if the word is not a talosctl or talhelper command. */
 export function whatDoesThatHere(word: string, group?: string): string | undefined {
   if (group === 'etcd')
     return `\`ichor etcd\` has status, defrag and alarms. For the others: \`ichor talosctl NODE -- etcd ${shellWord(word)}\`.`;
   if (Object.hasOwn(HERE, word)) return HERE[word];
-  return OF_A_NODE.has(word)
-    ? `That is a question to a node: \`ichor talosctl NODE -- ${shellWord(word)}\`.`
-    : undefined;
+  return OF_A_NODE.has(word) ? `Run that through talosctl: \`ichor talosctl NODE -- ${shellWord(word)}\`.` : undefined;
 }
 
 const FLAGS: Readonly<Record<string, string>> = {

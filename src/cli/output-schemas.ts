@@ -1,6 +1,6 @@
 /**
- * The output of commands with `--output json`, as schemas: `schema/output.schema.json` is made from them. New keys may come in any version,
- * so unknown ones are allowed everywhere; keys that are here stay.
+ * Schemas for `--output json`, from which `schema/output.schema.json` is generated. Unknown keys are allowed, since any version may add keys.
+ * Existing keys are stable.
  */
 import * as z from 'zod';
 import { ERROR_CODES } from '../base/errors.ts';
@@ -23,7 +23,7 @@ const finding = z.looseObject({
   node: text.optional(),
 });
 const findings = z.array(finding);
-/** Findings in a machine config; some of them have no name of a rule. */
+/** Machine config findings, which may have no rule id. */
 const configFindings = z.array(z.looseObject({ severity: z.enum(['error', 'warning', 'notice']), message: text }));
 const nodes = z.array(z.looseObject({ node: text }));
 const step = z.looseObject({
@@ -84,20 +84,20 @@ const listedBackup = z.looseObject({
 });
 const backupSummary = z.looseObject({ location: text, takenAt: count.optional(), revision: count, files: texts });
 const rehearsal = z.looseObject({ servedBy: text.optional(), objects: z.record(text, count), notChecked: texts });
-/** One a line while the command runs. */
+/** Events are printed one per line while the command runs. */
 const event = runEvent(plan);
 
-/** A plan with --dry-run, else events. */
 const silentNodes = z.array(z.looseObject({ node: text, why: text }));
 const etcdAlarms = z.array(z.looseObject({ alarm: text, member: text, node: text.optional() }));
+/** A plan with --dry-run, otherwise events. */
 const nodeWork = z.union([z.looseObject({ plan }), event]);
 
-/** For several clusters: what the command prints for each. */
+/** Fleet output, which wraps each cluster's own output. */
 const fleet = z.looseObject({
   clusters: z.array(z.looseObject({ name: text, file: text, exit: count, output: z.looseObject({}) })),
 });
 
-/** By the name of the command. Those of `STREAMS` print one such value a line. */
+/** Schemas keyed by command name. Commands in `STREAMS` print one value per line. */
 export const OUTPUTS = {
   init: z.looseObject({
     file: text.optional(),
@@ -309,7 +309,7 @@ const STREAMS: ReadonlySet<string> = new Set([
   'serve netboot',
 ]);
 
-/** The text of `schema/output.schema.json`: a definition for each command, under its words, and `error`. */
+/** Generates `schema/output.schema.json`, with one definition per command plus `error`. */
 export function outputSchemaText(): string {
   const schemaOf = (schema: z.ZodType): object => {
     const { $schema: _, ...rest } = z.toJSONSchema(schema, { target: 'draft-7', io: 'input', unrepresentable: 'any' });

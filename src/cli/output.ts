@@ -1,4 +1,4 @@
-/** Where a command's words go: stdout is data, stderr is talk. */
+/** Output helpers. Data goes to stdout, and messages go to stderr. */
 import pc from 'picocolors';
 import { hasColour, type IchorContext, type OutputStream } from './context.ts';
 import { safeJson, safeText } from './terminal/safe-text.ts';
@@ -21,13 +21,13 @@ export function say(context: IchorContext, text: string): void {
   stderr.write(wrapFor(stderr, safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stderr))));
 }
 
-/** For people to read: on a terminal broken between words. What may be copied into a file is printed by `print`. */
+/** Prints text, word-wrapped on a terminal. Use `print` for output that may be copied into a file. */
 export function printProse(context: IchorContext, text: string): void {
   const { stdout } = context.process;
   stdout.write(wrapFor(stdout, safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stdout))));
 }
 
-/** The width that text has to fit; undefined where the stream is no terminal, and lines stay whole. */
+/** The terminal's width, or undefined if the stream is not a terminal. */
 export function columnsOf({ isTTY, columns }: OutputStream): number | undefined {
   return isTTY === true ? columns || 80 : undefined;
 }
@@ -46,7 +46,7 @@ export function namedFileOf(path: string | undefined): string | undefined {
   return path === '-' ? undefined : path;
 }
 
-/** A line that a machine has written: no colour of it passes either. */
+/** Prints a line from a machine, escaping all control sequences including colours. */
 export function printMachineText(context: IchorContext, line: string): void {
   context.process.stdout.write(safeText(`${line}\n`, false));
 }
@@ -56,7 +56,7 @@ export function printJson(context: IchorContext, value: object): void {
   context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, ...value }, jsonValue, 2))}\n`);
 }
 
-/** One of many documents, each on a line of its own. */
+/** Prints a JSON document on a single line. */
 export function printJsonLine(context: IchorContext, value: object): void {
   context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, ...value }, jsonValue))}\n`);
 }

@@ -1,4 +1,4 @@
-/** A plan that somebody reviewed, read back. It is compared with a fresh plan before anything runs, so only its shape is checked here. */
+/** Reads a saved plan. Only its shape is checked, since it is compared with a fresh plan before anything runs. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';

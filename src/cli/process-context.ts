@@ -12,12 +12,12 @@ import { say } from './output.ts';
 
 export function createProcessContext(): IchorContext {
   const interrupt = new AbortController();
-  // Every open call listens to it: hundreds at once are no leak.
+  // Every open call adds a listener, so hundreds are normal.
   setMaxListeners(0, interrupt.signal);
   let interrupts = 0;
   const guests = new Set<ChildProcess>();
   const onSignal = (signal: NodeJS.Signals): void => {
-    // The terminal gives Ctrl-C to the program that runs in it as well; other signals reach only this process.
+    // The terminal sends Ctrl-C to child programs itself. Forward the other signals.
     if (guests.size > 0) {
       if (signal !== 'SIGINT') for (const guest of guests) guest.kill(signal);
       return;
@@ -34,7 +34,7 @@ export function createProcessContext(): IchorContext {
   // `ichor … | head` closes the pipe, and nobody reads the rest. The run stops at its next safe point, and the exit code stays the same.
   const onClosedPipe = (reason: NodeJS.ErrnoException): void => {
     if (reason.code !== 'EPIPE' && reason.code !== 'ERR_STREAM_DESTROYED') {
-      // Most often a full disk. The output is lost, and with it whether the result was good.
+      // The cause is usually a full disk. Fail, since the output is lost.
       process.stderr.write(`${renderFailure(reason)}\n`);
       process.exit(1);
     }
@@ -84,7 +84,7 @@ function runProgram(
           : new IchorError('failed', `${program} could not be started: ${cause.message}`, { cause }),
       ),
     );
-    // The exit code that a shell gives for a program that a signal has ended.
+    // Like a shell, report death by signal as 128 plus the signal number.
     child.once('close', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
   }).finally(() => guests.delete(child));
 }

@@ -1,6 +1,6 @@
 /**
- * Loads the core of the commands with V8's code cache: compiling it would take most of a short command. The build puts a cache beside it. That only fits
- * the V8 that made it, so another Node.js makes its own in the user's cache folder. Without any cache the file is compiled as usual.
+ * Loads the CLI core with V8's code cache, since compiling it would dominate a short command. The build ships a cache for its own V8 version.
+ * Other Node.js versions create one in the user's cache folder. Without a cache, the file is compiled normally.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire, Module } from 'node:module';
@@ -56,7 +56,7 @@ function compile(path: string, isKeeping: boolean): Script {
   const build = `${bytes.length}-${crc32(bytes).toString(16)}`;
   const cache = `program-${process.arch}-${process.versions.v8}.cache`;
   const own = join(cacheFolder(), build, cache);
-  // As stacks show it. A code cache keeps the name that it was made with, so it is the same wherever the package lies.
+  // The name shown in stack traces. It is fixed, because a code cache retains the name it was created with.
   const filename = 'ichor/dist/cli/program.cjs';
   const script =
     compileWith(readCode(join(dirname(path), cache), build, embeddedFile(cache)), source, filename) ??
@@ -67,7 +67,7 @@ function compile(path: string, isKeeping: boolean): Script {
   return script;
 }
 
-/** Undefined where V8 refuses the cache: it was made with other flags, or for another processor. */
+/** Returns undefined if V8 rejects the cache, as it does for different flags or CPUs. */
 function compileWith(cachedData: Buffer | undefined, source: string, filename: string): Script | undefined {
   if (cachedData === undefined) return undefined;
   const script = new Script(source, { filename, cachedData });

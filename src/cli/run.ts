@@ -5,6 +5,6 @@ import { createProcessContext } from './process-context.ts';
 export async function runCommand(words: readonly string[]): Promise<void> {
   const context = createProcessContext();
   await runWords(words, context);
-  // stricli reports its own failures below zero (wrong flag, unknown command): all of them are wrong input.
+  // stricli uses negative exit codes for usage errors, such as an unknown flag or command. Map them to 1.
   if (typeof process.exitCode === 'number' && process.exitCode < 0) process.exitCode = 1;
 }

@@ -13,7 +13,7 @@ import { viewAccess, type ViewAccess } from './view-access.ts';
 import type { ViewFlags } from './view-flags.ts';
 
 export interface ViewOptions extends WatchOptions {
-  /** Called for each request of a page that has the token. */
+  /** Called for each successful, authenticated API request. */
   readonly onVisit?: () => void;
 }
 
@@ -55,7 +55,7 @@ export interface ServiceParts {
   readonly log: Log;
 }
 
-/** A service that may not serve the view runs without it. Gives the function that announces it, once the port is known. */
+/** Mounts the web view if it may be served. Returns a function that announces the view once the port is known. */
 export function addViewToService(
   context: IchorContext,
   { app, access, watch, surroundings, log }: ServiceParts,
@@ -70,12 +70,12 @@ export function addViewToService(
     const link = access.link(port);
     const url = link.replace(/#.*/, '');
     log.info({ event: 'view-on', url }, `The web view is at ${url}.`);
-    // Not through the log, which is made to be collected.
+    // Keep the token out of the log, which is usually collected.
     if (access.isTokenNew) context.process.stderr.write(`Web view: ${link}\n`);
   };
 }
 
-/** systemd and Kubernetes keep standard error too. */
+/** The reason not to print a new token, if any: systemd and Kubernetes also log stderr. */
 function whyNotPrinted(
   { env, process }: IchorContext,
   { isTokenNew }: ViewAccess,

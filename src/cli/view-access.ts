@@ -15,9 +15,9 @@ export interface ViewAccess extends Access {
   readonly tls: (() => TlsFiles) | undefined;
   /** Why the view must not be served at this address. */
   readonly refusal: IchorError | undefined;
-  /** The token was made for this start, so that only the link tells it. */
+  /** True if the token was generated at startup, so that it is known only from the link. */
   readonly isTokenNew: boolean;
-  /** With the token, if that is new. */
+  /** The view's URL, which includes the token if it was generated. */
   link(port: number): string;
 }
 
@@ -41,7 +41,7 @@ export function viewAccess(host: Host, flags: ViewFlags, { host: address }: List
           'refused',
           `the web view is not served at ${address} without TLS: its token would cross the network in the clear`,
           {
-            hint: 'Give --tls-cert and --tls-key, or listen at 127.0.0.1 and use an SSH tunnel. Behind a proxy that ends TLS, give --insecure-http.',
+            hint: 'Give --tls-cert and --tls-key, or listen at 127.0.0.1 and use an SSH tunnel. Behind a proxy that terminates TLS, give --insecure-http.',
           },
         ),
     link(port) {
@@ -56,7 +56,7 @@ function givenToken({ env }: Host): string | undefined {
   if (token === undefined || /^[\w.~+/=-]{16,}$/.test(token)) return token;
   throw new IchorError(
     'invalid-input',
-    'ICHOR_UI_TOKEN is no token: it needs 16 or more letters, digits or characters of .~+/=-_',
+    'ICHOR_UI_TOKEN is invalid: it needs 16 or more letters, digits or characters of .~+/=-_',
     {
       hint: 'Make one with `openssl rand -hex 24`.',
     },
@@ -70,7 +70,7 @@ function hostName(text: string): string {
   });
 }
 
-/** Gives the files as they are now. While a renewal has replaced only one of them, it gives the pair from before. */
+/** Returns a function that rereads the certificate and key. */
 function followTls({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() => TlsFiles) | undefined {
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined)
@@ -100,7 +100,7 @@ function followTls({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() => TlsFil
     try {
       current = read(current);
     } catch {
-      // As promised above.
+      // Keep the previous pair: a renewal may have replaced only one file so far.
     }
     return current;
   };

@@ -1,4 +1,4 @@
-/** The network and the clock that a command lives in: the real ones, or those of a simulation. */
+/** Selects a command's network and clock: real or simulated. */
 import { statSync } from 'node:fs';
 import { simulatedState, simulatedSurroundings, type Surroundings } from '../app/environment/surroundings.ts';
 import { IchorError } from '../base/errors.ts';

@@ -6,7 +6,7 @@ import { Hono } from 'hono';
 import type { Watch } from '../app/watch/watch.ts';
 import { startListening, type ListenAddress } from '../base/listen.ts';
 
-/** `/healthz` tells of the service and not of its clusters: a restart would not heal those. */
+/** `/healthz` reports on the service only, since restarting it would not fix an unhealthy cluster. */
 export function createApp(watch: Pick<Watch, 'whyUnwell'>): Hono {
   return new Hono().get('/healthz', (request) => {
     const why = watch.whyUnwell();
@@ -25,7 +25,7 @@ export interface TlsFiles {
   readonly key: string;
 }
 
-/** `tls` is asked for each connection, and gives another object after a renewal. */
+/** `tls` is called for each connection, and returns a new object after a certificate renewal. */
 export async function listen(
   app: Pick<Hono, 'fetch'>,
   address: ListenAddress,

@@ -1,4 +1,4 @@
-/** The log of the service: one JSON object a line. */
+/** The service log: one JSON object per line. */
 import { pino, type Logger } from 'pino';
 import type { WatchEvent } from '../app/watch/state.ts';
 import type { Watch } from '../app/watch/watch.ts';
@@ -19,7 +19,7 @@ export function createLog(write: (line: string) => void, level: LogLevel, clock:
   );
 }
 
-/** Only changes are logged above `debug`: a trouble that lasts is said once. */
+/** Only changes are logged above `debug`, so a persistent error appears once. */
 export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
   const last = new Map<string, Told>();
   watch.subscribe((event) => {

@@ -96,7 +96,7 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(read('secrets.sops.yaml')).toContain('ENC[');
   expect(JSON.parse(read(/\$schema=(.*)/.exec(read('cluster.yaml'))?.[1] ?? ''))).toHaveProperty('properties.nodes');
 
-  expect(await ichor('add late', 1)).toContain('no machine waits');
+  expect(await ichor('add late', 1)).toContain('no machine is waiting');
   await boot(machine(55), machine(56));
   expect(await ichor('add late', 1)).toContain('2 machines wait');
   await ichor('add late --discover --mac 00:23:24:00:00:56 --address 10.0.4.30');

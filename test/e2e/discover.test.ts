@@ -66,7 +66,7 @@ describe('discover --write', () => {
     expect(written.stdout).toContain('under the stairs');
     expect(readFileSync(sandbox.path('cluster.yaml'), 'utf8')).toBe(expected);
     expect(statSync(sandbox.path('cluster.yaml')).mode & 0o777).toBe(0o640);
-    expect(again.stderr).toContain('every address that DHCP decides is as found');
+    expect(again.stderr).toContain('all DHCP addresses are up to date');
     expect(readdirSync(sandbox.folder)).toEqual(names);
     expect((await sandbox.run(['check'])).code).toBe(0);
   });

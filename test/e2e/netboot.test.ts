@@ -143,11 +143,11 @@ describe('ichor export netboot', () => {
 
   it.each([
     [['--to', 'x'], 'Ichor does not know where the machines will find these files'],
-    [['--to', 'x', '--server', 'ftp://10.0.4.2'], 'is no address of an HTTP server'],
-    [['--to', 'x', '--server', 'http://10.0.4.2/a\nshell'], 'is no address of an HTTP server'],
-    [['--to', 'x', '--server', 'http://10.0.4.2/a || shell'], 'is no address of an HTTP server'],
-    [['--to', 'x', '--server', 'http://nas.lan'], 'firmware is told of a TFTP server by IPv4 address only'],
-    [['--to', 'x', '--server', 'http://nas.lan', '--tftp', 'nas'], '--tftp nas is no IPv4 address'],
+    [['--to', 'x', '--server', 'ftp://10.0.4.2'], 'is not the URL of an HTTP server'],
+    [['--to', 'x', '--server', 'http://10.0.4.2/a\nshell'], 'is not the URL of an HTTP server'],
+    [['--to', 'x', '--server', 'http://10.0.4.2/a || shell'], 'is not the URL of an HTTP server'],
+    [['--to', 'x', '--server', 'http://nas.lan'], 'firmware needs the IPv4 address of the TFTP server'],
+    [['--to', 'x', '--server', 'http://nas.lan', '--tftp', 'nas'], '--tftp nas is not an IPv4 address'],
     [
       ['--to', 'x', '--server', 'http://10.0.4.2', '--node', 'w-2'],
       'no node of cluster.yaml can be told apart at boot',

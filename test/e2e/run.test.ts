@@ -224,7 +224,7 @@ describe('a run of one control plane', () => {
 
     expect([plan.code, plan.stdout]).toEqual([4, 'Nothing is planned for cp-1: see the errors.\n']);
     expect(apply.code, apply.stderr).toBe(4);
-    expect(apply.stderr).toContain('there is no secrets bundle secrets.yaml, and cp-1 runs with keys already');
+    expect(apply.stderr).toContain('there is no secrets bundle secrets.yaml, and cp-1 is already configured');
     expect(existsSync(sandbox.path('secrets.yaml'))).toBe(false);
     renameSync(sandbox.path('elsewhere.yaml'), sandbox.path('secrets.yaml'));
   });

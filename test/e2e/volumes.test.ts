@@ -257,10 +257,7 @@ describe('a disk that holds the Talos of another cluster', () => {
     const done = await apply();
 
     expect([foreign.code, foreign.stderr]).toEqual([4, expect.stringContaining('belongs to another cluster')]);
-    expect([withoutSecrets.code, withoutSecrets.stderr]).toEqual([
-      4,
-      expect.stringContaining('runs with keys already'),
-    ]);
+    expect([withoutSecrets.code, withoutSecrets.stderr]).toEqual([4, expect.stringContaining('is already configured')]);
     expect(withoutSecrets.stderr).toContain('Reset Talos installation');
     expect(foreign.stderr).toContain('ichor explain foreign-node');
     expect((await sandbox.run(['explain', 'foreign-node'])).stdout).toMatch(/Reset\s+Talos\s+installation/);

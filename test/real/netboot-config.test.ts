@@ -244,8 +244,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
       // The DHCP server took it for another machine.
       expect(addressIn(console)).not.toBe(addressIn(consoles[index] ?? ''));
     }
-    for (const { node } of MACHINES)
-      await server.waitFor(`${node}: is installed; its config is given to nobody any more`);
+    for (const { node } of MACHINES) await server.waitFor(`${node}: is installed; its config is no longer served`);
   });
 });
 

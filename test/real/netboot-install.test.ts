@@ -122,7 +122,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     const applied = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
     expect(applied.code, applied.stderr).toBe(0);
 
-    await server.waitFor('w-2: is installed; its config is given to nobody any more');
+    await server.waitFor('w-2: is installed; its config is no longer served');
   });
 
   // @proves S4-38

@@ -16,10 +16,10 @@ import { secretsKeysIn } from '../../talos/secrets-keys.ts';
 import type { Host } from '../environment/host.ts';
 import { identitiesOf, bundleFile } from '../credentials/secrets.ts';
 
-/** What the control planes of a restored cluster get their keys from. */
+/** The sources of a restored cluster's encryption keys. */
 export interface KeySource {
   readonly bundle: SecretsBundle;
-  /** Its patches may set further keys. */
+  /** The cluster's patches may set further keys. */
   readonly cluster: Cluster | undefined;
 }
 
@@ -56,8 +56,8 @@ async function renderKeys(cluster: Cluster, bundle: SecretsBundle): Promise<read
 }
 
 /**
- * The key that the bundle of a stored backup lacks. Earlier versions did not record one, so the bundle is tried. Where it cannot be opened
- * here, this warns and finds none: a recipient of backups need not be one of the bundle.
+ * Returns the key that a stored backup's bundle lacks. Older backups do not record this, so the bundle is tested. If the bundle cannot be
+ * opened, warns and returns undefined: a backup's recipient may have no key for the bundle.
  */
 export async function findMissingKeyInBackup(
   host: Host,
@@ -100,7 +100,7 @@ export async function openIncludedBundle(
   if (file === undefined) return undefined;
   const options = { path: `the backup's ${file.path}`, env: host.env, identities: identitiesOf(host, cluster) };
   const text = decodeText(file.content, options.path);
-  // References of vals can run commands, so those of a backup count only if the operator's own bundle has the same.
+  // A vals reference can run commands, so resolve references only if the backup's bundle is identical to the operator's own.
   const own = cluster && bundleFile(host, cluster);
   const exec = own !== undefined && readTextFileIfThere(own.path) === text ? own.exec : undefined;
   return (await readBundle(text, { ...options, exec }, false)).bundle;

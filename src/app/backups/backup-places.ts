@@ -1,4 +1,4 @@
-/** Where the backups of a cluster are: the place that a flag or the file names, and this computer's state folder. */
+/** Locates a cluster's backups: the destination that a flag or the cluster file names, and the local state folder. */
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import { createFolderPlace } from '../../backup/places/folder.ts';
@@ -19,10 +19,7 @@ import { webFetch, type Surroundings } from '../environment/surroundings.ts';
 type Around = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
   Partial<Pick<Surroundings, 'store'>>;
 
-/**
- * All backups of the cluster, newest first: those in its place, and the copies that this computer has saved before upgrades and recoveries.
- * Rejects when the place cannot be listed.
- */
+/** Lists all backups, newest first, including the automatic copies from before upgrades and recoveries. Rejects if a location cannot be listed. */
 export async function listBackups(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
   const named = new Set([placeName(cluster, around), localFolder(cluster, around)]);
   const ofPods = around.store?.isShared === true ? copiesOfPods(cluster, around) : undefined;
@@ -38,7 +35,7 @@ export function listBackupsInTime(host: Host, cluster: Cluster, around: Around):
   return listBackups({ ...host, signal: timeoutSignal(PATIENCE_MS, host.signal) }, cluster, around);
 }
 
-/** Where backups go unless a flag names a place. Those of simulated machines never mix with real ones. */
+/** The default backup destination. Backups of simulated machines are kept apart from real ones. */
 export function placeName(cluster: Cluster, around: Around): string {
   return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
 }
@@ -61,21 +58,21 @@ export async function openPlaceForCopies(
   throw new IchorError('refused', `a copy of etcd would go to ${named} unencrypted: write \`backup.recipients\``);
 }
 
-/** For a backup that is about to be taken. */
+/** The destination for a new backup. Throws if the backup would be lost with the pod. */
 export function lastingPlaceName(cluster: Cluster, around: Around): string {
   const named = placeName(cluster, around);
   if (around.isStateLostWithPod === true && copiesOfPods(cluster, around) === undefined) throw lostWithPod(cluster);
   return named;
 }
 
-/** A relative folder would lie in the pod's own copy of the files. */
+/** The destination of a pod's automatic copies. A relative folder does not qualify, because it is inside the pod. */
 function copiesOfPods(cluster: Cluster, { simulated }: Around): string | undefined {
   const to = simulated === undefined ? cluster.backup?.to : undefined;
   if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
   return `${to.replace(/\/+$/, '')}/snapshots/${segmentOf(cluster.name)}`;
 }
 
-/** The remedy is in the message, which a step quotes. */
+/** The fix is part of the message, because steps quote the message. */
 function lostWithPod({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',
@@ -83,7 +80,7 @@ function lostWithPod({ name }: Cluster): IchorError {
   );
 }
 
-/** The place and the name of one file. Without a cluster, the environment alone gives access to a bucket. */
+/** Splits a backup's location into its store and file name. Without a cluster, S3 credentials come from the environment. */
 export async function openLocation(
   host: Host,
   location: string,
@@ -97,7 +94,7 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
   const address = parseS3Address(named);
   if (address === undefined) {
     if (!/^\w+:\/\//.test(named)) return createFolderPlace(resolve(host.cwd, named), named);
-    throw new IchorError('invalid-input', `${named} is no place for backups`, {
+    throw new IchorError('invalid-input', `${named} is not a valid backup location`, {
       hint: 'Name a folder, or s3://BUCKET/PREFIX. The address of the store goes into `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
     });
   }

@@ -72,7 +72,7 @@ function filesOf({ cluster, named }: { cluster: Cluster; named: string[] }, fold
 
 const NO_THROW = { throwIfNoEntry: false };
 
-/** From its own folder, so that each path is as relative or absolute as the user wrote it. */
+/** Reloads the cluster file from its own folder, so that paths stay as the user wrote them. */
 async function loadAgain(folder: string, file: string): Promise<{ cluster: Cluster | undefined; named: string[] }> {
   const named: string[] = [];
   const readFile = (name: string): string | undefined => {
@@ -82,7 +82,7 @@ async function loadAgain(folder: string, file: string): Promise<{ cluster: Clust
   return { cluster: (await loadCluster({ path: file, readFile })).cluster, named };
 }
 
-/** Those that loading does not read, or not all of. */
+/** Referenced files that the loader skips or reads only in part. */
 function otherFiles(cluster: Cluster, folder: string): readonly string[] {
   const below = (path: string): readonly string[] =>
     readdirSync(resolve(folder, path), { recursive: true, encoding: 'utf8' })
@@ -110,7 +110,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
   ];
 }
 
-/** The name of a manifest may have `VERSION` in it, which is known only when it is installed. */
+/** Finds the files that match a manifest path with a `VERSION` placeholder. The version is unknown until install time. */
 function ofAnyVersion(folder: string, path: string): readonly string[] {
   if (!path.includes('VERSION') || path.includes('://')) return [];
   const [start = '', ...rest] = join(path).split('VERSION');
@@ -151,13 +151,13 @@ function fieldsNamed(value: unknown, name: string): readonly string[] {
   );
 }
 
-/** The arguments of a program may be secret themselves. */
+/** Describes a secret that the backup cannot include. Omits a command's arguments, which may be secret. */
 function unsavedText(reference: SecretReference): readonly string[] {
   if (reference.kind === 'env') return [`the environment variable ${reference.name}`];
   return reference.kind === 'exec' ? [`the output of ${reference.command[0]}`] : [];
 }
 
-/** Relative files keep their places among each other, below the lowest folder that has all. Absolute ones go below `absolute/`. */
+/** Maps files to archive paths. Relative paths keep their layout below their common ancestor; absolute paths go below `absolute/`. */
 function archivePaths(folder: string, paths: readonly string[]): (path: string) => string {
   const ups = paths.map((path) => (isAbsolute(path) ? 0 : join(path).split(sep).lastIndexOf('..') + 1));
   const root = resolve(folder, '../'.repeat(Math.max(0, ...ups)));
@@ -169,12 +169,12 @@ function archivePaths(folder: string, paths: readonly string[]): (path: string) 
 
 function refuseLarge(sizes: readonly number[]): void {
   if (sizes.reduce((sum, size) => sum + size, 0) < MAX_PROJECT_BYTES / 2) return;
-  throw new IchorError('invalid-input', 'the files that the cluster file refers to have more than 128 MiB together', {
+  throw new IchorError('invalid-input', 'the files that the cluster file refers to exceed 128 MiB in total', {
     hint: 'A local chart is included with its whole folder: move what does not belong to it.',
   });
 }
 
-/** Writes the files below `folder`, for their owner alone. One that is there already stays as it is. Resolves with the paths of new ones. */
+/** Extracts the files into `folder` with owner-only permissions, and skips existing files. Returns the paths written. */
 export async function unpackProject({ files }: Archive, folder: string): Promise<readonly string[]> {
   const written: string[] = [];
   for (const { path, content } of files) {

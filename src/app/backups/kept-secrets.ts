@@ -1,4 +1,4 @@
-/** Secrets of the cluster that must outlive it, written beside the cluster file for those who can open its other secrets. */
+/** Saves Kubernetes Secrets that must outlive the cluster, in an encrypted file beside the cluster file. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -16,13 +16,13 @@ import type { Host } from '../environment/host.ts';
 
 export interface KeptFile {
   readonly cluster: Cluster;
-  /** The world file of simulated machines: without being asked, their Secrets never replace real ones. */
+  /** The world file of a simulation. Simulated Secrets are saved separately, so that they do not replace real ones. */
   readonly simulated?: string | undefined;
-  /** Absent: those of `.sops.yaml`, or of the secrets bundle. */
+  /** Defaults to the recipients in `.sops.yaml`, then to those of the secrets bundle. */
   readonly recipients?: readonly string[];
 }
 
-/** Resolves with the file. */
+/** Returns the path of the written file. */
 export async function writeKeptSecrets(
   host: Host,
   { cluster, simulated, recipients }: KeptFile,
@@ -38,12 +38,12 @@ export async function writeKeptSecrets(
   return simulated === undefined ? named : path;
 }
 
-/** Where the Secrets of simulated machines are saved. */
+/** The path of a simulation's saved Secrets. */
 export function simulatedKept(named: string, simulated: string): string {
   return join(simulatedState(simulated), basename(named));
 }
 
-/** The cluster with saved Secrets also where only simulated machines have saved any. */
+/** Marks the saved Secrets file as present if the simulation has written one. */
 export function withSimulatedKept(cluster: Cluster, simulated: string | undefined): Cluster {
   const named = cluster.keep?.file;
   if (named === undefined || simulated === undefined || !existsSync(simulatedKept(named, simulated))) return cluster;

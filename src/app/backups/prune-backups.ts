@@ -12,7 +12,7 @@ import type { Host } from '../environment/host.ts';
 import { identitiesOf } from '../credentials/secrets.ts';
 
 export interface PrunedBackup extends ListedBackup {
-  /** Empty for one that is deleted. */
+  /** The reasons to keep the backup. Empty if it is deleted. */
   readonly keptAs: readonly string[];
 }
 
@@ -20,19 +20,19 @@ interface PruneRequest {
   readonly place: BackupPlace;
   readonly isDryRun: boolean;
   readonly now: number;
-  /** The name of one that was just taken and read back. It is not opened, which would take a private key. */
+  /** The name of a backup that was just taken and verified. It is not opened again, since that needs a private key. */
   readonly verified?: string;
 }
 
-/** Clocks differ a little. */
+/** Tolerated clock skew. */
 const SKEW_MS = 60_000;
 const NEWEST_GOOD = 'newest good';
 const KEY_MISSING = 'key missing';
 
 /**
- * Backups are verified from the newest down until one is good. That one always stays, and so do the bad ones above it, which use up no
- * period. Where none is good, or an age key is missing to tell, nothing is deleted. One that is dated ahead stays too, and counts for
- * nothing: as the newest, it would push out each new one.
+ * Verifies backups, newest first, until one is good. That backup is always kept, as are newer bad ones, which use no retention slot. Deletes
+ * nothing if no backup is good or the age key is missing. A backup dated in the future is kept but ignored, because it would displace every
+ * new backup.
  */
 export async function pruneBackups(
   host: Host,
@@ -50,7 +50,7 @@ export async function pruneBackups(
   const ahead = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
   if (backups.length === 0) return ahead;
   const pruned: PrunedBackup[] = [];
-  // Those of talos-backup lack the files and the bundle, so they must not push Ichor's own out.
+  // Prune each source separately: talos-backup's snapshots lack the files and the bundle, so they must not displace Ichor's backups.
   for (const source of new Set(backups.map((one) => one.source))) {
     const own = backups.filter((one) => one.source === source);
     const bad = await leadingBadBackups(host, cluster, request, own);
@@ -67,7 +67,7 @@ export async function pruneBackups(
   return [...ahead, ...pruned.toSorted(newestFirst)];
 }
 
-/** The first of `backups` is good. One whose key is missing expires like the others, but never takes the period of a good one. */
+/** `backups[0]` must be good. A backup with a missing key expires normally, but never takes a good backup's retention slot. */
 function applyRetention(
   backups: readonly ListedBackup[],
   retention: Retention,

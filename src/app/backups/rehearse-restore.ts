@@ -1,4 +1,4 @@
-/** Proves a backup without a cluster: an etcd serves it, and the bundle's key decrypts its Secrets. */
+/** Tests a backup without a cluster: loads it into a local etcd, and decrypts its Secrets with the bundle's key. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import type { UsedKey } from '../../backup/contents.ts';
@@ -12,16 +12,16 @@ import type { Host } from '../environment/host.ts';
 import { hasBundle, openBundle } from '../credentials/secrets.ts';
 
 export interface Rehearsal {
-  /** The version that has served it; undefined where there is no `etcd` on the PATH. */
+  /** The version of etcd that served the backup. Undefined if `etcd` is not on the PATH. */
   readonly servedBy: string | undefined;
   readonly objects: Readonly<Record<string, number>>;
   /** One Secret for each key in use, as NAMESPACE/NAME. */
   readonly decrypted: readonly { readonly secret: string; readonly key: string; readonly bundle: string }[];
-  /** What this rehearsal could not show, in sentences. */
+  /** One sentence for each check that was skipped. */
   readonly notChecked: readonly string[];
 }
 
-/** `look` must have counted the objects. Rejects where a restore would not work. */
+/** Rejects if a restore would fail. `look` must include object counts. */
 export async function rehearseRestore(
   host: Host,
   { file, look }: { readonly file: StoredDatabase; readonly look: WholeDatabase },

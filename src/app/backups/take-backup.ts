@@ -20,7 +20,7 @@ import { lastingPlaceName, openPlace, openPlaceForCopies } from './backup-places
 import { collectProject } from './backup-project.ts';
 
 export interface BackupRequest {
-  /** A folder or `s3://BUCKET/PREFIX`. Default: that of the file. */
+  /** A folder or `s3://BUCKET/PREFIX`. Defaults to `backup.to`. */
   readonly to?: string | undefined;
   readonly plaintext?: boolean | undefined;
   readonly at?: readonly At[] | undefined;
@@ -29,7 +29,7 @@ export interface BackupRequest {
 interface BackupSubject {
   readonly cluster: Cluster;
   readonly surroundings: Surroundings;
-  /** The bundle of the run. It is tried on the Secrets only where the backup includes none. */
+  /** The run's bundle. Used to test decryption only if the backup includes no bundle. */
   readonly bundle: SecretsBundle;
   /** True if `bundle` was made for a rehearsal. The real bundle then stays out of the backup. */
   readonly isThrowaway?: boolean;
@@ -78,7 +78,7 @@ export async function takeBackup(
   throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
 }
 
-/** etcd is saved with any bundle that still opens a control plane. */
+/** Warns about an outdated bundle. Throws only if every control plane has a different Talos CA. */
 function reportOutdated(host: Host, state: BundleState, cluster: Cluster): void {
   const outdated = outdatedBundle(state);
   if (outdated === undefined) return;
@@ -108,7 +108,7 @@ export async function takeAutomaticCopy(
   return location;
 }
 
-/** Tries the very bytes of the bundle that go into the backup: a rotation or a checkout may have changed the file since the run began. */
+/** Checks keys against the bundle that goes into the backup, since a rotation or checkout may have changed the file during the run. */
 async function collectSettings(
   host: Host,
   { cluster, surroundings, bundle }: BackupSubject,

@@ -32,7 +32,7 @@ export async function writeBundleCopy(path: string, encrypted: string | Uint8Arr
     throw new IchorError('failed', `the copy of the bundle in ${path} differs from what was written`, { hint });
 }
 
-/** Undefined if there is none, or the folder cannot be read. */
+/** Returns undefined if there is no copy or the folder cannot be read. */
 export async function newestBundleCopy(site: Site): Promise<string | undefined> {
   const names = await readdir(copiesFolder(site)).catch(() => []);
   const newest = names

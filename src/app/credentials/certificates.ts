@@ -1,4 +1,4 @@
-/** When each certificate of a cluster expires: the CAs of the bundle, the user's own client configs, and those of the nodes. */
+/** Collects certificate expiry dates from the bundle's CAs, the user's client configs and the nodes. */
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { shellWord } from '../../base/shell-word.ts';
@@ -21,7 +21,7 @@ import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import { NOTICE_MS, type Expiry } from '../../health/expiry.ts';
 
 const DAY_MS = 86_400_000;
-/** A CA is rotated while it is still valid, in a maintenance window. */
+/** Warn early: a CA must be rotated before it expires, in a maintenance window. */
 const CA_NOTICE_MS = 180 * DAY_MS;
 
 function lifeOf(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
@@ -42,7 +42,7 @@ export function bundleExpiries({ cluster, bundle, surroundings }: WayRequest): r
   return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));
 }
 
-/** Of the contexts that `ichor talosconfig` and `ichor kubeconfig` write, where talosctl and kubectl look for them. */
+/** Expiry dates of the credentials in the user's talosconfig and kubeconfig. */
 export async function clientExpiries(
   host: Host,
   { cluster, bundle, surroundings }: WayRequest,
@@ -116,10 +116,10 @@ export async function expiriesOfNode(
   }));
 }
 
-/** A node's certificates last a year from its start or renew by themselves, so only nodes that have run for most of one are asked. */
+/** Node certificates renew automatically or last a year from boot, so only nodes with this much uptime are queried. */
 const LONG_UP_MS = 300 * DAY_MS;
 
-/** The certificates that can be near their end. */
+/** The certificates that may be close to expiry. */
 export async function watchedExpiries(
   host: Host,
   way: WayRequest,

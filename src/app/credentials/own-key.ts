@@ -1,4 +1,4 @@
-/** The user's own age key, which Ichor makes if there is none. */
+/** Finds the user's age key, or creates one. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -10,7 +10,7 @@ import { createPrivateFile } from '../../secrets/private-file.ts';
 import type { Host } from '../environment/host.ts';
 import { identitiesOf } from './secrets.ts';
 
-/** Never replaces a key, and makes none beside a key that it cannot read. */
+/** Never replaces a key. Throws if a key exists but cannot be read. */
 export async function ownKeyProtection(host: Host): Promise<BundleProtection> {
   const { env } = host;
   const {

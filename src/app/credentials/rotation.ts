@@ -1,4 +1,4 @@
-/** Prepares a rotation for a run: makes the new secrets in memory, or takes up those that an earlier run has stored, and writes the bundle. */
+/** Prepares a rotation: generates new secrets in memory or resumes with stored ones, and provides the writer for the bundle. */
 import { timeText } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
@@ -25,7 +25,7 @@ interface Site {
   readonly surroundings: Surroundings;
 }
 
-/** For an operation that rotates nothing, the bundle as it is. Writes nothing. */
+/** Returns the bundle unchanged if the operation rotates nothing. Writes nothing. */
 export async function prepareRotation(
   host: Host,
   site: Site,
@@ -111,7 +111,7 @@ async function droppableKeys(
   const retired = bundle.ichor?.retired ?? [];
   const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, surroundings)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
-  // The name of a backup has whole seconds, and a rotation takes one right after it has retired a key.
+  // Allow one second: backup names have whole seconds, and a rotation takes a backup right after it retires a key.
   const free = retired
     .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
     .map(({ name }) => name);

@@ -1,4 +1,4 @@
-/** The bundle of the cluster for a command: where it lies, how it is opened, and the credentials that are made from it. */
+/** Locates and opens a cluster's secrets bundle, and issues credentials from it. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -22,7 +22,7 @@ import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 
-/** A run needs no longer; nothing that is written for the user has this lifetime. */
+/** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
 
 export interface Credentials {
@@ -44,7 +44,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
   );
 }
 
-/** Those who can open the bundle, and those that the file adds. */
+/** The bundle's recipients plus `backup.recipients`. */
 export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
   const path = bundlePath(host, cluster);
   const text = existsSync(path) ? await readFile(path, 'utf8') : '';
@@ -52,7 +52,7 @@ export async function backupRecipients(host: Host, cluster: Cluster): Promise<re
   return [...new Set([...(ofBundle ?? []), ...(cluster.backup?.recipients ?? [])])];
 }
 
-/** Encrypts for the recipients of backups; undefined where there are none. */
+/** Returns a function that encrypts for the backup recipients, or undefined if there are no recipients. */
 async function snapshotSeal(
   host: Host,
   cluster: Cluster,
@@ -61,7 +61,7 @@ async function snapshotSeal(
   return recipients.length === 0 ? undefined : (chunks) => encryptAgeStream(chunks, recipients);
 }
 
-/** The user's age keys; also where there is no cluster file yet. */
+/** The user's age keys. Works without a cluster file. */
 export function identitiesOf(host: Host, cluster: Cluster | undefined): DatabaseKeys['identities'] {
   return (cluster === undefined ? createSystemSources({ ...host, folder: host.cwd }) : sourcesOf(host, cluster))
     .identities;
@@ -78,8 +78,8 @@ export function hasBundle(host: Host, cluster: Cluster): boolean {
 }
 
 /**
- * For looking at a cluster that has no secrets yet: made for this run and never written. Its service account key is an elliptic one,
- * since an RSA key takes seconds to make and nobody verifies tokens of it.
+ * Generates an in-memory bundle for observing a cluster that has no secrets yet. The service account key is ECDSA, since an RSA key takes
+ * seconds to generate and no tokens are verified with it.
  */
 export function throwawayBundle(host: Host, talos: string): Promise<SecretsBundle> {
   return generateBundle({ talos, now: wallClock.date(), random: host.random, serviceAccountKey: 'ecdsa-p256' });
@@ -88,11 +88,11 @@ export function throwawayBundle(host: Host, talos: string): Promise<SecretsBundl
 /** The secrets of a run that may create a cluster. */
 export interface RunSecrets {
   readonly bundle: SecretsBundle | GrowingBundle;
-  /** Of secrets that were made for this run and are not on the disk yet: writes them. */
+  /** Writes the bundle to disk. Present only if the bundle is new. */
   readonly keep?: () => Promise<void>;
 }
 
-/** The bundle that is there, else a new one: written when it is kept, encrypted unless `protection` says otherwise. */
+/** Opens the existing bundle, or drafts a new one that `keep` writes. A new bundle is encrypted unless `protection` says otherwise. */
 export async function openOrDraftBundle(
   host: Host,
   cluster: Cluster,
@@ -127,7 +127,7 @@ export async function issueCredentials(bundle: SecretsBundle, host: Host): Promi
   return { talos, kubernetes };
 }
 
-/** What it takes to open the bundle's file. The keys are looked up once: a passphrase is not asked for again in the middle of a run. */
+/** Options for opening the bundle file. Keys are looked up once, so that no passphrase prompt appears in the middle of a run. */
 export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
   const { identities } = sourcesOf(host, cluster);
   let found: ReturnType<typeof identities> | undefined;
@@ -139,7 +139,7 @@ export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions
   };
 }
 
-/** Undefined for a file from Git that may run no command: a reference of vals can run any. */
+/** Returns undefined if files from Git may not run commands, since a vals reference can run any command. */
 function secretCommands(host: Host, cluster: Cluster): LoadBundleOptions['exec'] {
   return host.confinement?.allowsExec === false ? undefined : sourcesOf(host, cluster).exec;
 }

@@ -1,4 +1,4 @@
-/** Whether a person's talosconfig leads to this cluster: one context named by the spec, its control planes, its authority. */
+/** Checks that the user's talosconfig matches the cluster's name, control planes and CA. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { NOTICE_MS } from '../../health/expiry.ts';
@@ -12,7 +12,7 @@ import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 
 export interface TalosconfigCheck {
-  /** As the person would write its path. */
+  /** The path to show to the user. */
   readonly path: string;
   /** Undefined: there is no such file. */
   readonly config: Talosconfig | undefined;
@@ -22,14 +22,14 @@ export interface TalosconfigCheck {
   readonly now: Date;
 }
 
-/** The person's own file, where talosctl looks for it; `config` is undefined where there is none. */
+/** Reads the user's talosconfig from talosctl's default location. `config` is undefined if the file does not exist. */
 export async function readTalosconfig(context: Host): Promise<Pick<TalosconfigCheck, 'path' | 'config'>> {
   const path = talosconfigPath(context.env);
   const text = await readOptionalFile(resolve(context.cwd, path));
   return { path, config: text === undefined ? undefined : parseTalosconfig(text, path) };
 }
 
-/** An unreadable file is one more finding, and does not hide the machines. */
+/** Reports an unreadable talosconfig as a finding, so that the other checks still run. */
 export async function lookAtTalosconfig(
   context: Host,
   check: Omit<TalosconfigCheck, 'path' | 'config'>,
@@ -88,7 +88,7 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
   const hosts = endpoints.map(endpointHost);
   const strange = hosts.filter((host) => host !== vip && !planes.some(({ ip }) => ip === host));
   const missing = planes.filter(({ ip }) => ip !== undefined && !hosts.includes(ip));
-  // Where planes have no address in the file, a host that is not in it may well be one of them.
+  // If a control plane has no address in the cluster file, an unknown endpoint may belong to it.
   const areAllKnown = planes.every(({ ip }) => ip !== undefined);
   const parts = [
     ...(vip !== undefined && hosts.includes(vip)
@@ -121,7 +121,7 @@ function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string)
   ];
 }
 
-/** An endpoint may carry a port. */
+/** Strips the port from an endpoint. */
 export function endpointHost(endpoint: string): string {
   const bracketed = /^\[(.*)\](?::\d+)?$/.exec(endpoint)?.[1];
   if (bracketed !== undefined) return bracketed;

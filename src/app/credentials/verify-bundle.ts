@@ -1,4 +1,4 @@
-/** The state of the bundle for commands that make no whole observation: only the control planes' configs are read. */
+/** Verifies the bundle against the control planes' configs, for commands that need no full observation. */
 import { messageOf } from '../../base/errors.ts';
 import { Reach, type ReachParts } from '../../observe/discovery/node-sessions.ts';
 import { bundleMatchFact } from '../../observe/facts/bundle-match.ts';
@@ -17,7 +17,7 @@ export async function verifyBundle(host: Host, request: WayRequest): Promise<Bun
   return verifyBundleOver((await openWay(host, request)).way, request, host.signal);
 }
 
-/** The same with the caller's connector and credentials. */
+/** Like `verifyBundle`, with the caller's connector and credentials. */
 export async function verifyBundleOver(
   way: ReachParts,
   request: WayRequest,

@@ -9,7 +9,7 @@ import type { WayRequest } from '../nodes/access.ts';
 
 export async function readUpkeep(host: Host, way: WayRequest, observation: Observation): Promise<Upkeep> {
   const { cluster, surroundings } = way;
-  // Without `maxAge` nothing is asked of the backups, and this computer need not have their credentials.
+  // Without `maxAge`, backups are not checked, so this computer needs no credentials for them.
   const listing = cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsInTime(host, cluster, surroundings);
   const [backups, certificates] = await Promise.all([
     listing?.then(

@@ -1,4 +1,4 @@
-/** What the work on a cluster may use of the program that it runs in: the command line, a server, or a user of the library. */
+/** The environment that the calling program provides: the CLI, the server, or a user of the library. */
 import type { Random } from '../../base/system.ts';
 
 export interface Host {
@@ -7,11 +7,11 @@ export interface Host {
   readonly cwd: string;
   readonly homeDir: string;
   readonly random: Random;
-  /** When it is aborted, work stops at the next safe point and says how to go on. */
+  /** On abort, work stops at the next safe point and reports how to resume. */
   readonly signal: AbortSignal;
-  /** Gets warnings and news for a person. */
+  /** Receives warnings and progress messages for the user. */
   say(text: string): void;
-  /** Present where `cwd` is a checkout of Git, whose files are not the operator's own. `confinement.ts` has the rules. */
+  /** Set if `cwd` is a Git checkout whose files are not trusted. See `confinement.ts`. */
   readonly confinement?: Confinement;
 }
 

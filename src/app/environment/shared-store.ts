@@ -1,4 +1,4 @@
-/** Puts the store that the environment names in place of the files. Its code is loaded when it is first used. */
+/** Replaces the file store with the store that the environment names. That store's code is loaded lazily. */
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -11,13 +11,13 @@ import type { Store } from '../../store/port.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** Two thirds of it outlast the restart of an API server, and in the last third a stopped run uncordons its node. */
+/** Two thirds of the lease outlast an API server restart. The last third lets a stopped run uncordon its node. */
 const LEASE_SECONDS = 75;
 
 export function withNamedStore(host: Host, surroundings: Surroundings): Surroundings {
   const { env } = host;
   const isSimulated = surroundings.simulated !== undefined;
-  // A simulation reaches out to no real server because of a variable that was set for real clusters.
+  // Simulations use a separate variable, so that a setting for real clusters never makes them contact a real server.
   const [variable, named = 'files'] = isSimulated
     ? ['ICHOR_WORLD_STORE', textField(env, 'ICHOR_WORLD_STORE')]
     : ['ICHOR_STORE', textField(env, 'ICHOR_STORE')];
@@ -42,7 +42,7 @@ function leaseSecondsOf(env: Host['env']): number {
   const given = textField(env, 'ICHOR_STORE_LEASE');
   if (given === undefined) return LEASE_SECONDS;
   if (/^\d{1,4}$/.test(given) && Number(given) >= 5) return Number(given);
-  throw new IchorError('invalid-input', 'ICHOR_STORE_LEASE is no number of seconds from 5 to 9999', {
+  throw new IchorError('invalid-input', 'ICHOR_STORE_LEASE must be a number of seconds from 5 to 9999', {
     hint: `The default is ${LEASE_SECONDS}.`,
   });
 }
@@ -55,7 +55,7 @@ async function openStore(
   const { readAccess } = await import('../../store/kubernetes/access.ts');
   const { createKubernetesStore } = await import('../../store/kubernetes/store.ts');
   const { target, credentials } = readAccess(env, cwd);
-  // The API server lives in real time, also beside simulated machines.
+  // The store's API server runs in real time, even if the machines are simulated.
   const clock = wallClock;
   return createKubernetesStore({
     ...options,

@@ -35,7 +35,7 @@ export interface Surroundings {
   readonly imageFolder: string;
   /** The world file, when the machines are simulated. */
   readonly simulated?: string;
-  /** In place of sockets: a simulation that runs in this process. */
+  /** Connectors that replace sockets when the simulation runs in this process. */
   readonly ports?: {
     readonly talos: TalosConnector;
     readonly kubernetes: KubernetesConnector;
@@ -58,7 +58,7 @@ export function realSurroundings(places: StatePlaces): Surroundings {
   };
 }
 
-/** For all downloads: it follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
+/** The fetch function for all downloads. It honours `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
 export function webFetch({ env }: Pick<StatePlaces, 'env'>, ca?: string): Fetch {
   return proxiedFetch(proxiesOf(env), ca);
 }
@@ -77,7 +77,7 @@ export function simulatedSurroundings(worldFile: string, clock: Clock): Surround
   };
 }
 
-/** Holds all that runs on a simulation store. It lies beside the world file, and is removed with it. */
+/** The state folder for simulated runs. It is beside the world file, and is removed with it. */
 export function simulatedState(worldFile: string): string {
   return `${worldFile}.state`;
 }

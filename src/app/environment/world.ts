@@ -10,9 +10,9 @@ import { withNamedStore } from './shared-store.ts';
 import { whyFile } from '../../base/file-trouble.ts';
 import { parseWorld } from '../../base/world.ts';
 
-/** `worldFile`: default `$ICHOR_WORLD`; without both, the real machines. */
+/** `worldFile` defaults to `$ICHOR_WORLD`. If neither is set, real machines are used. */
 export function chooseSurroundings(host: Host, worldFile: string | undefined): Surroundings {
-  // A script whose variable is empty means simulated machines: the real ones must not be asked in their place.
+  // An empty value usually comes from an unset script variable. Do not fall back to real machines.
   if (worldFile === '')
     throw new IchorError('invalid-input', '--world is empty', {
       hint: 'Name the world file of a running `ichor sim`, or leave --world out for real machines.',

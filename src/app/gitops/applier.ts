@@ -1,4 +1,7 @@
-/** `watch --apply`: after each look, decides whether a run is due, and tells what has become of the revision. What may run is the runner's matter. */
+/**
+ * Implements `watch --apply`: after each observation, decides whether to start a run, and reports the revision's status. The runner decides
+ * which steps may run.
+ */
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { monotonic } from '../../base/system.ts';
@@ -24,17 +27,17 @@ import { applyCommand, remainderOf } from './remainder.ts';
 
 export interface ApplierOptions {
   readonly order: Order;
-  /** Of all clusters, also those of other replicas. */
+  /** The states of all clusters, including those that other replicas watch. */
   readonly states: () => readonly ClusterState[];
   readonly branch?: Pick<Branch, 'line' | 'includes'> | undefined;
   readonly attempt: typeof attempt;
 }
 
-/** What this process remembers of a cluster. */
+/** In-memory state for one cluster. */
 interface Memory {
-  /** A failure that the store has not taken yet. */
+  /** A failure that is not yet saved in the store. */
   unsaved?: ApplyRecord | undefined;
-  /** After a run that could not begin. */
+  /** Backoff after a run that could not start. */
   pause?: { readonly revision: string; readonly ms: number; readonly until: number; readonly said: Said } | undefined;
 }
 
@@ -42,7 +45,7 @@ type Said = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
 
 const FIRST_PAUSE_MS = 60_000;
 const LONGEST_PAUSE_MS = 30 * 60_000;
-/** A watcher that always returns to the node that it drains would drain it for ever. */
+/** Limits restarts: a watcher that is always rescheduled onto the node it drains would loop forever. */
 const MOST_STARTS = 10;
 
 export function createApplier(options: ApplierOptions): Actor {
@@ -84,21 +87,21 @@ class Decision {
     if (this.#own?.state === 'failed') return this.#hold(this.#failure(this.#own.message ?? ''));
     if (this.#own?.state === 'applied') await this.#write('drifted');
     if (this.#allowed.steps.length === 0) return this.#tell(this.#rest(this.#allowed));
-    // They may take back what the last good ones ask for.
+    // Apply nothing while newer files are invalid: they may revert this change.
     if (state.fileError !== undefined)
       return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
-    // A cluster that has had its turn with this revision keeps it.
+    // The rollout order is checked only before the cluster's first run of this revision.
     const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
     const why = this.#own === undefined ? await whyNotInTurn(state, parts) : undefined;
     return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why });
   }
 
-  /** The record, where it is about this revision. */
+  /** The stored record, if it is for this revision. */
   get #own(): ApplyRecord | undefined {
     return this.#record?.revision === this.#revision ? this.#record : undefined;
   }
 
-  /** A replica that has not fetched the newest commit, or has started after a force-push, must not take the cluster back. */
+  /** Prevents a rollback by a replica that has not fetched the newest commit, or that started after a force-push. */
   async #whyBehind(): Promise<Said | undefined> {
     const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
@@ -112,12 +115,12 @@ class Decision {
     if (this.#own?.state !== 'applied') await this.#write('applied');
     this.#memory.pause = undefined;
     const said = { state: 'applied', message: 'the cluster is healthy and as the file says' } as const;
-    // What only a consent would plan, such as the removal of an add-on, holds up no other cluster.
+    // Changes that are planned only with consent, such as removing an add-on, do not block other clusters.
     if (hasRun || remainderOf(this.#allowed) === undefined) this.#tell(said, hasRun);
     return remainderOf(this.#allowed) !== undefined && this.#tell(this.#rest(this.#allowed));
   }
 
-  /** The revision is not applied. What an interrupted run has left, such as a cordon, is taken back all the same. */
+  /** Holds the revision back, but still cleans up after an interrupted run, for example by uncordoning. */
   async #hold(said: Said): Promise<boolean> {
     this.#tell(said);
     if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#whyNotNow() !== undefined) return false;
@@ -137,7 +140,7 @@ class Decision {
     }
     await this.#write('begun', { steps, starts });
     const { length } = this.#allowed.steps;
-    // A run that was refused is most often refused again: its problem stays meanwhile.
+    // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#tell({ state: 'running', message: `${counted(length, 'step')} to run` });
     return this.#conclude(await this.#options.attempt(this.#turn, 'all'));
@@ -155,7 +158,7 @@ class Decision {
     }
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
-      // After a change the next look follows at once, and tells the result.
+      // A change triggers an immediate observation, which reports the result.
       return result.hasChanged || this.#tell(this.#rest(result.plan ?? this.#allowed));
     }
     const { kind, message, hint } = result;
@@ -167,7 +170,7 @@ class Decision {
     return true;
   }
 
-  /** Runs of other watchers are kept apart by the lock and the Lease, which also notice when one has died. */
+  /** The reason to delay the run, if any. Other watchers' runs are left to the lock and the Lease, which also detect a dead holder. */
   #whyNotNow(): Said | undefined {
     const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
     if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
@@ -205,7 +208,7 @@ class Decision {
     return [...(hint === undefined ? [] : [hint]), ...file, `By hand${where}: \`${command}\``].join(' ');
   }
 
-  /** Returns false: it changes nothing in the cluster. */
+  /** Reports the status. Always returns false, meaning that the cluster was not changed. */
   #tell(said: Said, hasRun = false): false {
     const { state, report } = this.#turn;
     const subject = state.revision === undefined ? state.file : `Commit ${shortCommit(state.revision)}`;
@@ -233,7 +236,7 @@ class Decision {
   }
 
   #write(state: ApplyRecord['state'], unfinished?: ApplyRecord['unfinished']): Promise<void> {
-    // The record is the next owner's by now.
+    // Do not write after another replica has taken over.
     this.#turn.host.signal.throwIfAborted();
     return this.#save({ ...this.#recordOf(state), unfinished });
   }

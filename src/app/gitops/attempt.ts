@@ -1,4 +1,4 @@
-/** One unattended run, and what its ending means for the commit. */
+/** Performs one unattended run and classifies its result. */
 import { BusyError, messageOf } from '../../base/errors.ts';
 import { isSettled } from '../../health/health.ts';
 import { convergeUnattended } from '../../lifecycle/apply/index.ts';
@@ -8,19 +8,19 @@ import type { Turn } from '../watch/seams.ts';
 import { troubleOf } from '../watch/state.ts';
 
 export type Attempt =
-  /** All that may run has run. `plan` has the rest. */
+  /** All permitted steps have run. `plan` holds the remaining steps. */
   | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
-  /** The cluster's next watcher goes on. */
+  /** The cluster's next watcher resumes the run. */
   | { readonly kind: 'interrupted' }
   /** Newer files have stopped the run. Their own run finishes what still applies. */
   | { readonly kind: 'superseded' }
-  /** `busy`: by another run. `refused`: before any step began, for a reason that may pass. Only `failed` is not tried again. */
+  /** `busy`: another run holds the cluster. `refused`: no step started, and the cause may be temporary. Both are retried; `failed` is not. */
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
 
 /** Never rejects. */
 export async function attempt(turn: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
   const { host, superseded } = turn;
-  // Leftovers are taken back whatever the files say.
+  // Newer files do not abort a cleanup.
   const signal = work === 'all' ? AbortSignal.any([host.signal, superseded]) : host.signal;
   const result = await runUnattended({ ...turn, host: { ...host, signal } }, work);
   return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
@@ -39,7 +39,7 @@ async function runUnattended({ host, sight, state, surroundings }: Turn, work: '
     const text = textOf(event);
     if (text !== undefined) host.say(text);
   };
-  // The parts of images and features come with the run.
+  // Ignore the health of image and feature components, since the run installs them.
   const operation = convergeUnattended(work, isSettled(sight.conditions.filter(({ stage }) => stage !== 'parts')));
   try {
     const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {
@@ -52,7 +52,7 @@ async function runUnattended({ host, sight, state, surroundings }: Turn, work: '
 }
 
 export function judgeRun({ exit, error, message, hint, outcomes, plan }: RunResult, hasBegun: boolean): Attempt {
-  // Also where the run was stopped afterwards.
+  // A failed step counts even if the run was stopped afterwards.
   const [failure] = outcomes.flatMap((one) =>
     one.kind === 'failed' && !(one.error instanceof BusyError) ? one.error : [],
   );

@@ -1,6 +1,6 @@
 /**
- * The files of a watch from a branch of Git. Each commit gets a folder of its own, so a run keeps its files while a newer commit is fetched.
- * The branch is followed only forwards: after a force-push, and while the server or the branch is gone, the last commit stays.
+ * Supplies a watch with files from a Git branch. Each commit has its own checkout, so a run keeps its files while a newer commit is fetched.
+ * Only fast-forwards are followed: after a force-push, or if the server or branch is unavailable, the last commit stays in use.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -20,14 +20,14 @@ import { Clone, type Remote } from './clone.ts';
 export interface BranchOptions extends Remote {
   /** Relative to the root of the repository. Default: its `cluster.yaml`. */
   readonly paths: readonly string[];
-  /** What was followed before is forgotten, and only this commit and its descendants are taken. */
+  /** Accept only this commit and its descendants, and forget the previously followed commit. */
   readonly fromCommit?: string | undefined;
   readonly confinement: Confinement;
   readonly stateFolder: string;
 }
 
 export class Branch implements FileSource {
-  /** Commits are compared only within one line: the same address, branch and `fromCommit`. */
+  /** A hash of the URL, branch and `fromCommit`. Commits are compared only if this value matches. */
   readonly line: string;
   readonly #host: Host;
   readonly #options: BranchOptions;
@@ -39,11 +39,11 @@ export class Branch implements FileSource {
     const { url, branch, fromCommit, stateFolder } = options;
     [this.#host, this.#options] = [host, options];
     this.line = idOf(url, branch, fromCommit);
-    // No cluster's folder has this name.
+    // `_git` cannot collide with a cluster's folder name.
     this.#folder = join(stateFolder, '_git', idOf(url));
   }
 
-  /** Rejects only while it has never had a commit. */
+  /** Falls back to the last commit on errors. Rejects only if no commit was ever fetched. */
   async read(signal: AbortSignal): Promise<SourceFiles> {
     const clone = this.#clone(signal);
     const last = this.#current?.commit ?? (await clone.followed(this.line));
@@ -102,7 +102,7 @@ export class Branch implements FileSource {
       this.#host.say(`Following commit ${shortCommit(commit)} of ${this.#options.url}.`);
       if (links.length > 0)
         this.#host.say(
-          `warning: links that lead to no file of the repository are left out: ${visibleText(links.join(', '))}`,
+          `warning: symlinks that do not point to a file in the repository are ignored: ${visibleText(links.join(', '))}`,
         );
     }
     const { paths, confinement } = this.#options;
@@ -111,7 +111,7 @@ export class Branch implements FileSource {
     return { host, paths: paths.length > 0 ? paths : [defaultFile(cwd)], revision: commit };
   }
 
-  /** Also removes those that killed processes of this computer have left. */
+  /** Creates a checkout folder, and removes checkouts that dead processes on this host left behind. */
   #newTree(): string {
     const parent = join(this.#folder, 'checkouts', segmentOf(hostname()));
     mkdirSync(parent, { recursive: true, mode: 0o700 });
@@ -131,7 +131,7 @@ function idOf(...parts: readonly (string | undefined)[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16);
 }
 
-/** Programs start in the checkout. What the operator has named relative to their own folder must not be found in it. */
+/** Child processes start in the checkout, so anchor the operator's relative paths to the original working directory. */
 function envOf({ cwd, env }: Host): Host['env'] {
   const { PATH: path, SOPS_AGE_KEY_CMD: command } = env;
   const own = Object.entries(env).filter(([name]) => !/^ICHOR_(?:GIT_|UI_TOKEN$)/.test(name));

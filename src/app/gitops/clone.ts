@@ -1,4 +1,7 @@
-/** A bare clone of one branch, by the real `git`. It lies in the state folder, so that a restart has the last commit without the server. */
+/**
+ * A bare clone of one branch, managed with the `git` binary. It is kept in the state folder, so the last commit is available after a restart
+ * even if the server is down.
+ */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readlink, realpath, rm, writeFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
@@ -17,13 +20,13 @@ export interface Remote {
   readonly branch?: string | undefined;
 }
 
-/** A fetch may take as long as its signal allows: the first one has the whole history. */
+/** Timeouts for `ls-remote` and `fetch`. A fetch gets longer, because the first one downloads the whole history. */
 const LONGEST_QUESTION_MS = 60_000;
 const LONGEST_FETCH_MS = 30 * 60_000;
 
 /** No hook and no background job runs, whatever the user's configuration says. */
 const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
-/** It outranks the repository's `.gitattributes`, which could name a filter program. Files are written as they were committed. */
+/** Overrides the repository's `.gitattributes`, which could name a filter program. Files are checked out exactly as committed. */
 const ATTRIBUTES = '* -filter -ident -text -working-tree-encoding\n';
 
 export class Clone {
@@ -31,7 +34,7 @@ export class Clone {
   readonly #remote: Remote;
   readonly #folder: string;
 
-  /** Throws where the address has a login in it. */
+  /** Throws if the URL contains credentials. */
   constructor(host: Host, remote: Remote, folder: string) {
     if (/^(?:https?:\/\/[^/]*|\w+:\/\/[^/]*:[^/]*)@/i.test(remote.url))
       throw new IchorError(
@@ -69,18 +72,18 @@ export class Clone {
     return tip;
   }
 
-  /** The commit that was followed last under this name, also by an earlier process. */
+  /** The last commit recorded for `line`, possibly by an earlier process. */
   async followed(line: string): Promise<string | undefined> {
     if (!existsSync(this.#folder)) return undefined;
     return (await this.#git(['rev-parse', '--verify', '--quiet', `refs/heads/${line}`]).catch(() => undefined))?.trim();
   }
 
   async follow(line: string, commit: string): Promise<void> {
-    // Another process on this computer may hold the lock, and writes the same.
+    // Ignore failures: another local process may hold the ref's lock while writing the same commit.
     await this.#git(['update-ref', `refs/heads/${line}`, commit]).catch(() => undefined);
   }
 
-  /** Whether `earlier` is `commit` or in its history. False also where it was never fetched. */
+  /** True if `earlier` is `commit` or its ancestor. False if either commit was never fetched. */
   includes(commit: string, earlier: string): Promise<boolean> {
     return this.#git(['merge-base', '--is-ancestor', '--end-of-options', earlier, commit]).then(
       () => true,
@@ -88,7 +91,7 @@ export class Clone {
     );
   }
 
-  /** Writes the files of a commit into a new folder. Resolves with the links that were left out, since they lead to no file of it. */
+  /** Checks a commit out into a new folder. Removes dangling symlinks and those that point outside it, and returns their paths. */
   async checkOut(commit: string, tree: string): Promise<readonly string[]> {
     await mkdir(tree, { recursive: true, mode: 0o700 });
     const index = { GIT_INDEX_FILE: `${tree}.index` };
@@ -146,14 +149,14 @@ export class Clone {
   }
 }
 
-/** A file is read anew each time: a mounted token may be renewed. */
+/** Rereads the password file each time, because a mounted token may be renewed. */
 function loginOf(env: Host['env']): Host['env'] {
   const file = env['ICHOR_GIT_PASSWORD_FILE'];
   const password = file ? readTextFile(file).trim() : env['ICHOR_GIT_PASSWORD'];
   return passwordHelper({ ...optional('username', env['ICHOR_GIT_USERNAME']), ...optional('password', password) });
 }
 
-/** All are judged before one is removed: a link may lead through another. */
+/** Checks every symlink before removing any, since one link may resolve through another. */
 async function removeOuterLinks(root: string): Promise<readonly string[]> {
   const outer: string[] = [];
   const walk = async (folder: string): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Staging before production: a cluster gets a revision only when those before it have theirs, and are healthy. */
+/** Rollout order, such as staging before production: a cluster gets a revision only after earlier clusters are up to date and healthy. */
 import { IchorError } from '../../base/errors.ts';
 import type { Records } from '../../store/records.ts';
 import type { ClusterState } from '../watch/state.ts';
@@ -6,13 +6,13 @@ import { digestOfSpec } from '../watch/spec-digest.ts';
 import { readApplyRecord } from './record.ts';
 
 export interface Order {
-  /** `--order`: these go first, one after another. */
+  /** The clusters named in `--order`. They are updated first, one at a time. */
   readonly first: readonly string[];
-  /** The files were named one by one, which orders the others too. Those of a folder go side by side. */
+  /** True if files were listed individually, which orders the remaining clusters too. Clusters from a folder are updated in parallel. */
   readonly isByFiles: boolean;
 }
 
-/** `all`: in the order of their files. */
+/** `all` lists the cluster names in file order. */
 export function clustersBefore(name: string, all: readonly string[], { first, isByFiles }: Order): readonly string[] {
   const ordered = [...new Set([...first, ...(isByFiles ? all : [])])];
   return ordered.includes(name) ? ordered.slice(0, ordered.indexOf(name)) : ordered;
@@ -20,14 +20,14 @@ export function clustersBefore(name: string, all: readonly string[], { first, is
 
 export function refuseUnknownNames({ first }: Order, states: readonly ClusterState[]): void {
   const unknown = first.find((name) => !states.some((state) => state.name === name));
-  // A file with errors has no name yet. What comes after it waits.
+  // The unknown name may belong to a file that failed to load. Later clusters then wait for it.
   if (unknown === undefined || states.some(({ spec }) => spec === undefined)) return;
-  throw new IchorError('invalid-input', `--order names ${unknown}, which is none of the clusters`, {
+  throw new IchorError('invalid-input', `--order names ${unknown}, which is not a watched cluster`, {
     hint: `There are: ${states.map(({ name }) => name).join(', ')}.`,
   });
 }
 
-/** Undefined when it is this cluster's turn. The records tell it, since the others may belong to other replicas. */
+/** Explains why the cluster must wait, or returns undefined. Uses the stored records, since other replicas may watch the earlier clusters. */
 export async function whyNotInTurn(
   own: ClusterState,
   {

@@ -1,4 +1,4 @@
-/** What all replicas know of a cluster's last revision. Only this keeps a failed commit from being tried again. */
+/** The shared record of a cluster's last revision. It is the only guard against retrying a failed commit. */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
@@ -11,13 +11,13 @@ const NAME = 'unattended';
 export interface ApplyRecord {
   readonly v: 1;
   readonly revision: string;
-  /** Of a commit: the line of history that it belongs to. */
+  /** The `Branch.line` of the revision, if it is a commit. */
   readonly line?: string | undefined;
-  /** `applied`: the cluster is healthy and as the file says. `begun`: not yet, after the start of a run. `drifted`: no longer. */
+  /** `begun`: a run has started. `applied`: the cluster is healthy and matches the file. `drifted`: it was applied, but that no longer holds. */
   readonly state: 'begun' | 'applied' | 'drifted' | 'failed';
-  /** Why it has failed. */
+  /** The reason for a failure. */
   readonly message?: string | undefined;
-  /** While a run has not ended: a digest of its steps, and how many runs in a row have begun with just these. */
+  /** Set during a run: a digest of its steps, and the number of consecutive runs that started with the same steps. */
   readonly unfinished?: { readonly steps: string; readonly starts: number } | undefined;
 }
 
@@ -30,7 +30,7 @@ const schema = z.object({
   unfinished: z.object({ steps: z.string(), starts: z.number() }).optional(),
 });
 
-/** Rejects where it cannot be read: it may say that a commit has failed. */
+/** Rejects if the record is unreadable, since it may mark the commit as failed. */
 export async function readApplyRecord(records: Records, cluster: string): Promise<ApplyRecord | undefined> {
   const stored = await records.read(cluster, NAME);
   if (stored === undefined) return undefined;
@@ -45,7 +45,7 @@ export async function writeApplyRecord(records: Records, cluster: string, record
   await records.update(cluster, NAME, () => record);
 }
 
-/** Without those that only take back what an interruption has left. */
+/** Hashes the step ids, ignoring cleanup steps. */
 export function digestOfSteps(steps: readonly Step[]): string {
   const ids = steps.filter((step) => traitsOf(step).cleansUp !== true).map(({ id }) => id);
   return createHash('sha256').update(ids.join()).digest('hex');

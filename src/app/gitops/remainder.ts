@@ -1,4 +1,4 @@
-/** Puts into words what an unattended run leaves undone, with the command that does it. */
+/** Describes the work that an unattended run leaves undone, and the command that finishes it. */
 import { groupBy } from '../../base/node-names.ts';
 import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -14,24 +14,24 @@ import {
 } from '../../lifecycle/core/index.ts';
 
 export interface Remainder {
-  /** `held`: only a person can go on. `waiting`: it goes on by itself. */
+  /** `held` needs a person. `waiting` continues automatically. */
   readonly state: 'held' | 'waiting';
   readonly message: string;
-  /** The words of `--confirm` with which `ichor apply` does it now. */
+  /** The `--confirm` values that let `ichor apply` do the work now. */
   readonly confirm: readonly string[];
   readonly hint?: string | undefined;
 }
 
 const MOST_REASONS = 5;
 
-/** Of a plan that `unattendedPart` has cut down. Undefined where nothing is left. */
+/** Describes the work that `unattendedPart` removed from the plan. Undefined if there is none. */
 export function remainderOf(plan: Plan): Remainder | undefined {
   const { left = [], held = [] } = plan;
   const errors = barringFindings(plan);
   const reasons = (to: string): readonly string[] => leftReasons(left.filter((one) => one.to === to));
   const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
   const ofTime = [...reasons('cluster'), ...windowTexts(held)];
-  // A difference most often waits for what else is named.
+  // List pending differences only if there is no other reason, since the other reasons usually cause them.
   const others = ofPerson.length + ofTime.length === 0 ? differenceTexts(plan) : [];
   const forPerson = [...ofPerson, ...others.filter((text) => !text.includes(': it waits '))];
   const all = [...new Set([...ofPerson, ...ofTime, ...others])];

@@ -1,4 +1,4 @@
-/** Reads a folder of machine configs, and says which way to take when it is another kind of project. */
+/** Reads a folder of machine configs, and suggests the right importer for other kinds of project. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -15,7 +15,7 @@ export interface ConfigsFolder {
   readonly notes: readonly ImportNote[];
 }
 
-/** `path`: the folder or one config, as an absolute path and as the user has `named` it. `home`: the folder of the cluster file. */
+/** `path` is the absolute path of a folder or config, and `named` is what the user typed. `home` is the cluster file's folder. */
 export function readConfigsFolder(
   path: string,
   { named, home }: { readonly named: string; readonly home: string },
@@ -27,14 +27,14 @@ export function readConfigsFolder(
   const files = names.map((file) => ({ file, text: readTextFile(join(folder, file), file) }));
   const { configs, patches, others, unreadable } = sortFiles(files);
   const otherWay = otherWayFor(folder, 'talosctl');
-  // A config that cannot be read would be a node that is missing.
+  // Fail on an unreadable config, since skipping it would drop a node.
   const broken = unreadable.find(({ file }) => files.some((one) => one.file === file && /^\s+token:/m.test(one.text)));
   if (configs.length === 0 || broken !== undefined) {
     const first = broken ?? unreadable[0];
     const message =
       first === undefined
         ? `there is no machine config in ${named}`
-        : `${first.file} is no machine config: ${first.why}`;
+        : `${first.file} is not a machine config: ${first.why}`;
     throw new IchorError(first === undefined ? 'not-found' : 'invalid-input', message, {
       hint: otherWay ?? `A whole config has \`machine.type\` and the endpoint. ${FROM_NODES}`,
     });
@@ -77,7 +77,7 @@ const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; re
   { file: /\.(j2|tmpl|tpl|tftpl)$/, what: 'a project of templates, which only its own tools can fill in' },
 ];
 
-/** A hint for a folder that `importer` cannot read; undefined when it is no project that Ichor knows. */
+/** Suggests another way to import a folder that `importer` cannot read. Undefined if the project type is unknown. */
 export function otherWayFor(folder: string, importer: string): string | undefined {
   const names = existsSync(folder) && statSync(folder).isDirectory() ? readdirSync(folder) : [];
   const found = PROJECTS.find(

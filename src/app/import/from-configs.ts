@@ -1,6 +1,6 @@
 /**
- * From whole machine configs to a checked cluster file. Every import but talhelper's comes this way: keys first, then patches for what
- * the keys do not render, then references in place of secrets; at last the result is rendered again and compared.
+ * Converts complete machine configs into a checked cluster file. All importers except talhelper use this. It derives keys, adds patches for
+ * the rest, replaces secrets with references, then renders the result and compares it with the input.
  */
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
@@ -57,7 +57,7 @@ export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
   readonly random: Random;
   /** The cluster file is written, not printed, so long patches can go into files beside it. */
   readonly writesFiles?: boolean;
-  /** Absent: no Image Factory is asked. */
+  /** If absent, no Image Factory is queried. */
   readonly readSchematic?: ReadSchematic | undefined;
 }
 
@@ -65,23 +65,23 @@ export interface ConfigsInput {
   readonly configs: readonly MachineConfig[];
   /** Ends the sentence "Imported from …". */
   readonly source: string;
-  /** Paths as the cluster file names them. Without `variables`, other secrets than the bundle's come from the environment. */
+  /** Paths as written in the cluster file. Without `variables`, secrets outside the bundle come from the environment. */
   readonly paths: {
     readonly bundle: string;
     readonly variables?: string | undefined;
     readonly isBundlePlain?: boolean;
   };
-  /** Those beside the configs, which may be in them already. */
+  /** Patch files found beside the configs. They may already have been applied. */
   readonly patchFiles?: readonly PatchFile[];
   /** Texts that may be schematics. */
   readonly schematicTexts?: readonly string[];
-  /** By id: what nodes say of their own image. */
+  /** The schematics that nodes report for their images, keyed by id. */
   readonly schematics?: ReadonlyMap<string, Schematic>;
-  /** Those that kept patches name. */
+  /** Variables that the retained patches refer to. */
   readonly variables?: readonly SecretVariable[];
   /** Values of the project's encrypted files, which the cluster file must not show. */
   readonly encryptedValues?: readonly SecretVariable[];
-  /** Only a running cluster has them. */
+  /** Set only when importing a running cluster. */
   readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
   /** Secrets in the files beside the configs. */
@@ -89,9 +89,9 @@ export interface ConfigsInput {
 }
 
 export interface ConfigsImport extends ImportReport {
-  /** The cluster's own, or why the configs do not hold it. */
+  /** The bundle extracted from the configs, or the reason why extraction failed. */
   readonly bundle: SecretsBundle | { readonly missing: string };
-  /** Those that the file refers to. */
+  /** The variables that the cluster file refers to. */
   readonly variables: readonly SecretVariable[];
 }
 
@@ -162,7 +162,7 @@ async function writtenFiles(whole: FactoredSpec, tools: ImportTools & FileCheck)
   return { ...(await checkedFile(specText(spec), { ...tools, readFile })), files };
 }
 
-/** Generators from before the release of Talos 1.14 wrote some of its documents and the older fields for the rest. */
+/** Normalises the config format. Generators that predate Talos 1.14 mixed its new documents with legacy fields. */
 function inOneForm(given: MachineConfig): MachineConfig {
   const config = { ...given, documents: mapDocuments(given.documents, etcdAsFields) };
   const has = (kind: string): boolean => documentsOf(config, kind).length > 0;
@@ -170,7 +170,7 @@ function inOneForm(given: MachineConfig): MachineConfig {
   return { ...config, documents: inDocuments(config.documents, ANY_RELEASE) };
 }
 
-/** Reads and writes the documents of all versions. */
+/** A Talos version whose codec accepts the documents of every release. */
 const ANY_RELEASE = futurePatchOf(NEWEST.minor);
 
 function bundleOf(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
@@ -183,7 +183,7 @@ function bundleOf(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
   return { missing };
 }
 
-/** A patch that has to repeat a key of the bundle refers to it there. */
+/** Lets patches refer to the bundle's encryption keys instead of repeating them. */
 function bundleVariables({ secrets }: SecretsBundle, paths: ConfigsInput['paths']): readonly SecretVariable[] {
   const keys = [
     ['SECRETBOX_KEY', 'secretboxencryptionsecret'],
@@ -215,7 +215,7 @@ interface Rendering extends Pick<FileCheck, 'readFile'> {
   readonly variables: readonly SecretVariable[];
 }
 
-/** A key that a patch would have to undo is given up, and the draft is made again: each round gives up at least one. */
+/** Drafts the file repeatedly, dropping any key that a patch would have to undo. This terminates, because each round drops at least one key. */
 async function fittingDraft(
   configs: readonly MachineConfig[],
   options: DraftOptions,
@@ -238,11 +238,11 @@ async function fittingDraft(
   }
 }
 
-/** Of all keys, only `links` can hold what the renderer refuses. */
+/** The keys to drop from the draft. Only `links` can cause a render error. */
 function unfitKeys(remainder: readonly Change[] | IchorError): readonly string[] {
   if (remainder instanceof IchorError) return ['links'];
   const undone = remainder.filter(({ kind }) => kind === 'delete');
-  // Talos' own label and taint of a control plane are not the keys'.
+  // Ignore the control plane label and taint, which Talos adds itself.
   const own = undone.filter(({ path }) => !/^node(-role)?\.kubernetes\.io\//.test(path.at(-1) ?? ''));
   return (['links', ...OPTIONAL_KEYS] as const).filter((key) => own.some((change) => isOfKey(key, change)));
 }
@@ -296,7 +296,7 @@ function changes(config: MachineConfig | undefined, patch: string): boolean {
   try {
     const { documents = [] } = config ?? {};
     const patched = applyPatches(documents, [patch], ANY_RELEASE).documents;
-    // Applied again, a patch adds its entries to a list a second time.
+    // Ignore duplicate list entries, which appear when a patch is applied twice.
     return configDifferences('', documents, patched).some(({ was, is }) => !isRepeated(was, is));
   } catch (reason) {
     if (reason instanceof IchorError) return true;

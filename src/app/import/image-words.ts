@@ -1,4 +1,7 @@
-/** The installer of an imported machine as `platform` and `image`: by what the image holds where that is known, so that it can be edited. */
+/**
+ * Converts an imported machine's installer into the `platform` and `image` keys. Lists the image's contents if they are known, so that the
+ * user can edit them.
+ */
 import { IchorError } from '../../base/errors.ts';
 import { keyOf } from '../../catalog/kernel-args/kernel-args.ts';
 import { contentId } from '../../images/drift.ts';
@@ -29,7 +32,7 @@ export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string
         kernelArgs: nonEmpty(kernelArgs),
       });
   const address = factory === undefined ? undefined : `https://${factory.host}`;
-  // A machine that runs with the guest agent is a VM, and `hardware` says both.
+  // The guest agent implies a VM. `hardware: [qemu]` expresses both.
   const extensions = textList(valueAt(content, 'extensions'));
   const isGuest = extensions.includes(GUEST_AGENT);
   const image = without({
@@ -39,7 +42,7 @@ export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string
     secureboot: (machine.secureboot ?? factory?.secureboot) === true ? true : undefined,
     arch: machine.arch === 'arm64' ? 'arm64' : undefined,
   });
-  // META is only on the media that the machine first boots from; with it the machine has its address there.
+  // META exists only on the first-boot media, where it gives the machine its address.
   const hasMeta = !('schematic' in content) && (schematic?.customization?.meta ?? []).length > 0;
   return {
     ...(platform !== 'metal' && { platform }),
@@ -70,7 +73,7 @@ export function pinnedNotes(
 
 const GUEST_AGENT = 'qemu-guest-agent';
 
-/** Undefined when the keys of the file would come to another image, or would show a secret. */
+/** Expresses a schematic as `image` keys. Undefined if the keys would produce a different image or reveal a secret. */
 function namedContent(
   schematic: Schematic,
   { talos, platform = 'metal', kernelArgs: more }: MachineImage,
@@ -102,7 +105,7 @@ function namedContent(
   };
 }
 
-/** An upgrade does not change the tag in the config. */
+/** Sets the tag to the running version, since an upgrade leaves the old tag in the config. */
 function withTag(reference: string, talos: string): string {
   return reference.replace(/:v\d+\.\d+\.\d+$/, `:${talos}`);
 }

@@ -1,6 +1,6 @@
 /**
- * Renders a node in the form that its config has. An upgrade does not rewrite a config, and other tools write fields where Talos has
- * documents: compared with the form of a new node, every such config would differ everywhere.
+ * Renders a node in the config format closest to its existing config. Upgrades do not rewrite configs, and other tools write legacy fields, so
+ * a comparison with the newest format would differ everywhere.
  */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor, tagOf } from '../../catalog/version.ts';
@@ -16,7 +16,7 @@ import { jsonText } from '../../spec/import/draft.ts';
 import { mapDocuments, type Document } from '../../talos/documents-text.ts';
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
 
-/** Throws the reason for the node's own version when no form can be rendered. */
+/** If no format can be rendered, the renderer throws the error for the node's own Talos version. */
 export function createFormRenderer(
   input: RendererInput,
 ): (node: NodeSpec, original: readonly Document[]) => readonly Document[] {
@@ -47,12 +47,12 @@ export function createFormRenderer(
   };
 }
 
-/** Newest first. A config of a Talos that is too old is compared with the oldest form. */
+/** The Talos versions whose formats are tried, newest first. An unsupported old version uses the oldest known format. */
 function versionsFor({ talos }: NodeSpec): readonly string[] {
   return [talos, ...(isAtLeastMinor(talos, OLDEST.minor) ? earlierReleases(talos) : [tagOf(OLDEST.patch)])];
 }
 
-/** A deletion weighs more: it shows a setting that Talos generates in this form and the original never had. */
+/** Scores the difference between two configs. Deletions weigh more: they mean that this format generates a setting that the original never had. */
 function distance(rendered: readonly Document[], original: readonly Document[]): number {
   return configChanges(rendered, original).reduce((sum, { kind }) => sum + (kind === 'delete' ? 3 : 1), 0);
 }

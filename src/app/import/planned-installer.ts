@@ -1,4 +1,4 @@
-/** The installer image that an `image:` of a cluster file comes to; undefined when it cannot be planned. */
+/** Resolves an `image:` key to its installer image. Undefined if the image cannot be planned. */
 import { IchorError } from '../../base/errors.ts';
 import { planImage } from '../../images/plan-image.ts';
 import type { ImageWord } from '../../spec/import/talhelper/image.ts';

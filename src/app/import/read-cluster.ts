@@ -34,18 +34,18 @@ export interface ClusterAccess {
   readonly talos: TalosConnector;
   readonly kubernetes: KubernetesConnector;
   readonly credentials: TalosCredentials;
-  /** As a talosconfig has them: `HOST` or `HOST:PORT`. */
+  /** `HOST` or `HOST:PORT`, as in a talosconfig. */
   readonly endpoints: readonly string[];
   /** More nodes to read, beyond those that the cluster names. */
   readonly nodes: readonly string[];
-  /** A node that does not answer is left out with a note; else it is an error. */
+  /** If true, an unreachable node is skipped with a note instead of failing the import. */
   readonly skipsUnreachable: boolean;
   readonly now: Date;
   readonly random: Random;
   readonly signal: AbortSignal;
 }
 
-/** A node as somebody names it. */
+/** A node as listed by discovery, etcd, Kubernetes or the user. */
 interface Named {
   readonly name: string;
   readonly addresses: readonly string[];
@@ -107,7 +107,7 @@ function namedOf({ hostname, addresses, config }: RunningNode): Named {
   };
 }
 
-/** Every node has the same: Talos' host DNS, and what node-local caches use. */
+/** Addresses that are identical on every node: Talos' host DNS and node-local caches. */
 const LOCAL = /^(169\.254\.|fd54:616c:6f73:)/;
 
 function isSame(one: Named, other: Named): boolean {
@@ -179,7 +179,7 @@ async function reachAll(
   return found;
 }
 
-/** Directly, else through the endpoint, as talosctl does. Returns why when it does not answer. */
+/** Reads a node directly, then through the endpoint as talosctl does. Returns the error message if both fail. */
 async function reach(access: ClusterAccess, { addresses }: Named, entry: TalosTarget): Promise<RunningNode | string> {
   const reasons: string[] = [];
   for (const via of [undefined, entry]) {
@@ -195,13 +195,13 @@ async function reach(access: ClusterAccess, { addresses }: Named, entry: TalosTa
   return reasons[0] ?? 'it has no address';
 }
 
-/** None when discovery is off. */
+/** Empty if discovery is disabled. */
 async function members(session: TalosNodeSession, access: ClusterAccess): Promise<readonly Named[]> {
   const all = await readAll(session, memberKind, access);
   return all.map(({ hostname, addresses }) => ({ name: hostname.split('.')[0] ?? hostname, addresses }));
 }
 
-/** The members of etcd and the Nodes of Kubernetes. Where one of them cannot be asked, a note says what may be missing. */
+/** Lists etcd members and Kubernetes Nodes. Adds a note if either list cannot be read. */
 async function registered(
   access: ClusterAccess,
   { plane, entry }: { readonly plane: RunningNode; readonly entry: TalosTarget },
@@ -308,7 +308,7 @@ function inputOf(found: readonly RunningNode[], notes: readonly ImportNote[]): O
   };
 }
 
-/** Cheap boards and cloned VMs have the same one. */
+/** Drops duplicate UUIDs, which cheap boards and cloned VMs report. */
 function withoutSharedUuids(configs: readonly MachineConfig[]): readonly MachineConfig[] {
   return configs.map((config) => {
     const { uuid, ...facts } = config.facts ?? {};

@@ -1,4 +1,4 @@
-/** Asks one running node for its machine config and for what no config says: versions, identity, system disk, booted image. Changes nothing. */
+/** Reads a running node's machine config, versions, identity, system disk and booted image. Changes nothing. */
 import { IchorError } from '../../base/errors.ts';
 import { configuredDisk, effectiveOf } from '../../spec/import/config-words.ts';
 import { configsIn, type MachineConfig, type MachineFacts } from '../../spec/import/machine-configs.ts';
@@ -19,11 +19,11 @@ import { diskIdentity } from '../../images/disks/identity.ts';
 export interface RunningNode {
   readonly config: MachineConfig;
   readonly hostname: string;
-  /** All that it has, without prefix: by these it is known when it is named again. */
+  /** The node's global IPs, without prefix length. Used to recognise a node that is listed twice. */
   readonly addresses: readonly string[];
-  /** The text of its schematic. */
+  /** The YAML of the node's schematic. */
   readonly schematic: string | undefined;
-  /** It has another config for its next boot. */
+  /** True if a different config is staged for the next boot. */
   readonly isStaged: boolean;
 }
 
@@ -33,7 +33,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   const [written] = configsIn({ file: host, text: active.text });
   if (written === undefined)
     throw new IchorError('failed', `${host} runs only a part of a machine config`, {
-      hint: 'It is no node of a cluster yet.',
+      hint: 'The machine has not joined a cluster yet.',
     });
   const [version, name, links, addresses, routes, image, cmdline] = await Promise.all([
     session.version(options),
@@ -82,7 +82,9 @@ async function configsOf(session: TalosNodeSession, options: CallOptions) {
   const { host } = session.target;
   const held = await readHeldConfigs(session, options);
   if (held === undefined)
-    throw new IchorError('failed', `${host} runs no machine config`, { hint: 'It is no node of a cluster yet.' });
+    throw new IchorError('failed', `${host} runs no machine config`, {
+      hint: 'The machine has not joined a cluster yet.',
+    });
   if (isTried(held))
     throw new IchorError('refused', `${host} is trying a config that it will drop again`, {
       hint: 'Nothing was written. Import again when the try has ended.',
@@ -96,10 +98,10 @@ interface AddressHints {
   readonly gateways: readonly string[];
 }
 
-/** Links of pods and tunnels, whose addresses are not the machine's place in its network. */
+/** Pod and tunnel interfaces, which never hold the machine's main address. */
 const OVERLAY = /^(lo$|cni|cilium|flannel|lxc|kube|tailscale|siderolink|vxlan|tunl|cali)/;
 
-/** The one that was dialled, unless that moves between nodes or is a tunnel's; else the one beside the default gateway. */
+/** Picks the node's main address: the dialled one unless it is a VIP or tunnel address, otherwise one in the default gateway's subnet. */
 function ownAddress(
   addresses: readonly AddressStatus[],
   { dialled, vips, gateways }: AddressHints,
@@ -107,7 +109,7 @@ function ownAddress(
   const own = addresses.filter(
     ({ address, linkName, scope }) => scope === 'global' && !OVERLAY.test(linkName) && !vips.includes(ipOf(address)),
   );
-  // kube-vip and its like add their address for this host alone.
+  // Avoid /32 and /128 addresses, which tools such as kube-vip add.
   const networks = own.filter(({ address }) => !/\/(32|128)$/.test(address));
   const usable = networks.length > 0 ? networks : own;
   return (
@@ -117,7 +119,10 @@ function ownAddress(
   );
 }
 
-/** The card with the address, else the ports of the bond or bridge that has it, else those with a cable. */
+/**
+ * Picks the NICs that identify the machine: the one with the main address, otherwise the ports of its bond or bridge, otherwise all with a
+ * carrier.
+ */
 function cardsOf(
   links: readonly Link[],
   own: AddressStatus | undefined,
@@ -155,14 +160,14 @@ async function hardwareOf(
   };
 }
 
-/** Boards without a UUID of their own report one of a single digit. */
+/** Rejects the placeholder UUIDs of some boards, which repeat a single digit. */
 function isUuid(text: string): boolean {
   return /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text) && new Set(text.replaceAll('-', '')).size > 1;
 }
 
 /**
- * Undefined where the config names the disk well enough. Names such as /dev/sda change between boots when there are several disks, and a
- * reinstall would then overwrite another one.
+ * Returns a stable selector for the system disk, or undefined if the config's selector is safe. With several disks, names like /dev/sda change
+ * between boots, so a reinstall could overwrite the wrong disk.
  */
 function installDiskOf(
   system: Disk,

@@ -1,4 +1,4 @@
-/** The result of an import, and the check of the cluster file that it has made. */
+/** The result of an import, and validation of the generated cluster file. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { loadConfigured } from '../../render/configured.ts';
 import { createRedactor } from '../../secrets/redact.ts';
@@ -15,9 +15,9 @@ export interface ImportReport {
   readonly files?: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly differences: readonly ConfigDifference[];
-  /** Errors of `check` in the file that was made. */
+  /** Errors that `check` finds in the generated file. */
   readonly findings: readonly Finding[];
-  /** Why the two were not compared. */
+  /** The reason why the old and new configs were not compared. */
   readonly notCompared?: string;
   /** Secrets of the old files: none of them is printed or written. */
   readonly secrets: readonly string[];
@@ -27,15 +27,15 @@ export interface ImportReport {
 export const CLUSTER_FILE = 'cluster.yaml';
 
 export interface FileCheck {
-  /** What `ichor check` finds in the machine configs of a cluster. */
+  /** Runs the machine config checks of `ichor check`. */
   readonly verify: (cluster: Cluster) => Promise<readonly Finding[]>;
-  /** Files that the cluster file names, by the path that it has for them. */
+  /** Reads a referenced file, given its path as written in the cluster file. */
   readonly readFile?: ((path: string) => string | undefined) | undefined;
   readonly secrets: readonly string[];
 }
 
 export interface CheckedFile {
-  /** With a comment `# Fix: …` at each error. */
+  /** The file, with a `# Fix: …` comment at each error. */
   readonly text: string;
   readonly findings: readonly Finding[];
   /** Undefined when a part of the file is not understood. */
@@ -51,7 +51,7 @@ export async function checkedFile(draft: string, check: FileCheck): Promise<Chec
     ...(hint !== undefined && { hint: redact(hint) }),
   }));
   const text = withFixes(draft, told, CLUSTER_FILE);
-  // The comments have moved the lines.
+  // Check again, because the inserted comments shift the line numbers.
   const { findings, cluster } = text === draft ? first : await judged(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };
 }
@@ -65,7 +65,7 @@ async function judged(text: string, { verify, readFile }: FileCheck): Promise<Lo
   return { ...loaded, findings: [...loaded.findings, ...(await verify(loaded.cluster))] };
 }
 
-/** `compare` renders the cluster, which a file with errors may not allow. */
+/** Runs `compare`, or reports why it could not run: a file with errors may fail to render. */
 export function comparison(
   cluster: Cluster | undefined,
   compare: (cluster: Cluster) => readonly ConfigDifference[],

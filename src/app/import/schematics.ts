@@ -1,4 +1,4 @@
-/** Finds out what the schematics behind the installers of an import hold: from the project or the nodes, else from their Image Factory. */
+/** Resolves the schematics of imported installers from the project or the nodes, falling back to the Image Factory. */
 import { IchorError } from '../../base/errors.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
@@ -8,15 +8,15 @@ import { parseSchematic, schematicId, VANILLA_SCHEMATIC_ID, type Schematic } fro
 export type ReadSchematic = (factory: string, id: string) => Promise<string | undefined>;
 
 export interface FoundSchematics {
-  /** By id. */
+  /** Keyed by schematic id. */
   readonly schematics: ReadonlyMap<string, Schematic>;
   readonly notes: readonly ImportNote[];
 }
 
 export interface SchematicSources {
-  /** Texts that may be schematics. Each counts for the id that it hashes to. */
+  /** Candidate schematic texts. They are matched to ids by hash. */
   readonly texts: readonly string[];
-  /** Absent: no factory is asked. */
+  /** If undefined, no factory is queried. */
   readonly read: ReadSchematic | undefined;
 }
 
@@ -37,7 +37,7 @@ export async function findSchematics(
         const answer = await asked(read, factory, id);
         const found = 'text' in answer ? byItsIds(answer.text).find(([own]) => own === id) : undefined;
         if (found !== undefined) schematics.set(...found);
-        const why = 'why' in answer ? answer.why : `${factory} gives a text that is not this schematic`;
+        const why = 'why' in answer ? answer.why : `${factory} returned content that does not match the id`;
         const reason = `its extensions are not known (${why}). Replace \`schematic\` by \`extensions\` before you add one, or use \`ichor import cluster\``;
         return found === undefined ? [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }] : [];
       }),
@@ -60,7 +60,7 @@ async function asked(
   }
 }
 
-/** Nothing for a text that is no schematic. */
+/** Returns the schematic under its current and its older id. Empty if the text is not a schematic. */
 export function byItsIds(text: string): readonly (readonly [string, Schematic])[] {
   try {
     const schematic = parseSchematic(text);

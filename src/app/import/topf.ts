@@ -1,4 +1,4 @@
-/** Reads the files of a topf project as topf does, and gives the configs that topf makes of them. Runs no program of the project. */
+/** Reads a topf project and generates the same configs as topf, without running any of the project's programs. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -25,14 +25,14 @@ export interface TopfRequest {
   readonly file: string;
   /** The folder of the cluster file. */
   readonly home: string;
-  /** The encrypted file for the project's secrets, as the cluster file names it; without one they are the environment's. */
+  /** The encrypted file for the project's secrets, as written in the cluster file. If undefined, secrets come from the environment. */
   readonly variables: string | undefined;
   readonly identities: () => Promise<Identities>;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly random: Random;
 }
 
-/** `path`: the project's folder or its file, as an absolute path and as the user has `named` it. */
+/** `path` is the absolute path of the project's folder or file, and `named` is what the user typed. */
 export function topfFileOf(path: string, named: string): string {
   if (existsSync(path) && !statSync(path).isDirectory()) return path;
   const found = ['topf.yaml', 'topf.yml'].map((name) => join(path, name)).find((name) => existsSync(name));
@@ -60,7 +60,7 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
   const secrets = new TopfSecrets(request.variables);
   const [encrypted] = main.encrypted === undefined ? [] : plainDocuments(main.encrypted);
   const made = topfConfigs({ project, encrypted, patches, schematics, bundle: own.bundle, env: request.env, secrets });
-  // These become keys of the file, which take no reference.
+  // These settings become cluster file keys, which cannot hold secret references.
   const { data: _data, nodes, ...keys } = project;
   const inKeys = new TopfSecrets(undefined);
   inKeys.split({ ...keys, nodes: nodes.map((node) => ({ ...node, data: {} })) }, encrypted, []);
@@ -88,7 +88,7 @@ async function fileAt(path: string, { file, home, identities }: TopfRequest): Pr
 
 const MAX_ENTRIES = 10_000;
 
-/** By name, byte for byte, with subfolders in their place. Like topf, it takes every name that has `.yaml` in it: `x.yaml.bak` too. */
+/** Lists patch files recursively, in byte order. Like topf, accepts any name that contains `.yaml`, even `x.yaml.bak`. */
 function patchFiles(folder: string, above: readonly string[], seen = { entries: 0 }): readonly string[] {
   if (!existsSync(folder) || above.includes(realpathSync(folder))) return [];
   const names = readdirSync(folder).toSorted((left, right) => Buffer.compare(Buffer.from(left), Buffer.from(right)));
@@ -131,20 +131,20 @@ function folderNotes(root: string, patches: ReadonlyMap<string, readonly TopfFil
       kind: 'check',
       place: name,
       what: 'a patch',
-      reason: 'topf applies every file with `.yaml` in its name, so that it is kept',
+      reason: 'topf applies every file with `.yaml` in its name, so this file is imported too',
     })),
   ];
 }
 
 interface ProjectBundle {
   readonly bundle: SecretsBundle;
-  /** As the cluster file names it. */
+  /** The path as written in the cluster file. */
   readonly path: string;
   readonly isEncrypted: boolean;
   readonly notes: readonly ImportNote[];
 }
 
-/** The project's own where it can be opened here, else a sample: comparing needs the same on both sides, no more. */
+/** Opens the project's bundle, or falls back to a sample. The comparison only needs the same bundle on both sides. */
 async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: TopfRequest): Promise<ProjectBundle> {
   const file = resolve(dirname(request.file), secretsPath);
   const path = relative(request.home, file);

@@ -7,11 +7,11 @@ import type { ImportNote } from '../../spec/import/note.ts';
 interface RunningVm {
   readonly vmid: number;
   readonly host: string;
-  /** Its SMBIOS UUID and its MACs, in lower case. */
+  /** The VM's SMBIOS UUID and MACs, in lower case. */
   readonly marks: readonly string[];
 }
 
-/** Gives each node that is exactly one running VM its `proxmox.vmid` and `proxmox.node`. The notes name the other nodes. */
+/** Sets `proxmox.vmid` and `proxmox.node` on each node that matches exactly one running VM. Adds a note for every other node. */
 export async function withVirtualMachines(
   configs: readonly MachineConfig[],
   session: ProxmoxSession,

@@ -1,4 +1,4 @@
-/** Which nodes get their config without a question. */
+/** Arms nodes, so that they receive their config without confirmation. */
 import { IchorError } from '../../base/errors.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { RunningConfigServer } from './config-server.ts';
@@ -10,7 +10,7 @@ export interface Arming {
   readonly ms: number;
 }
 
-/** Returns their names. Throws for a node that the file does not identify: the first machine that asks would get its config. */
+/** Returns the node names. Throws if a node has no MAC, UUID or serial, since any machine could then get its config. */
 export function nodesToArm(nodes: readonly NodeSpec[]): readonly string[] {
   return nodes.map((node) => {
     if (isIdentified(node)) return node.name;
@@ -24,7 +24,7 @@ export function isIdentified({ identity: { macs, uuid, serial } }: NodeSpec): bo
   return macs.length > 0 || uuid !== undefined || serial !== undefined;
 }
 
-/** A window of an earlier server that is still open is continued, not extended: a restart is no new permission. */
+/** Arms the nodes at startup. A window that is still open is not extended, because a restart grants no new permission. */
 export async function armAtStart(
   host: ServerHost,
   { server, standings }: Pick<RunningConfigServer, 'server' | 'standings'>,
@@ -33,13 +33,13 @@ export async function armAtStart(
 ): Promise<void> {
   for (const node of nodes) {
     const { until = 0, servedAt, isInstalled } = standings.get(node) ?? {};
-    if (isInstalled === true) host.inform(`${node} is installed: its config is given to nobody any more`);
+    if (isInstalled === true) host.inform(`${node} is installed: its config is no longer served`);
     else if (until <= now) await server.arm(node, ms);
     else
       host.inform(
         servedAt === undefined
           ? `${node} is still armed, until ${new Date(until).toLocaleTimeString('en-GB')}`
-          : `${node} was given its config in a window that is still open; \`arm ${node}\`, typed here, lets it have another one`,
+          : `${node} already received its config in the current window; type \`arm ${node}\` here to serve it again`,
       );
   }
 }

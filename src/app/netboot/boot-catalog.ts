@@ -1,6 +1,4 @@
-/**
- * What `ichor serve netboot` serves, as the cluster file is now: changed while it runs, the new state takes over when all its images are here.
- */
+/** The nodes and files that `ichor serve netboot` serves. A changed cluster file takes effect once all its images are downloaded. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
@@ -18,9 +16,9 @@ import type { MatchboxFolder } from './matchbox-folder.ts';
 
 export interface BootCatalog {
   readonly directory: BootDirectory;
-  /** By the path under the server's root. */
+  /** Keyed by path below the server's root. */
   readonly files: ReadonlyMap<string, ServedFile>;
-  /** Nodes that nothing tells from others: nothing can be served to them. */
+  /** Nodes that cannot be served because they have no MAC, UUID or serial. */
   readonly left: readonly string[];
 }
 
@@ -57,7 +55,7 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
   return { directory: createBootDirectory(nodes, cluster.file), files, left };
 }
 
-/** Firmware with Secure Boot runs no script, and a node that boots from the network at every start gets what its disk has. */
+/** True if the node boots a matchbox profile. Secure Boot runs no scripts, and a node that always netboots gets the image on its disk. */
 function bootsProfile({ identity, boot }: NodeSpec, { secureboot }: ImagePlan, tree: MatchboxTree): boolean {
   if (secureboot || boot.persistent === true) return false;
   const { macs, uuid = '', serial = '' } = identity;
@@ -67,18 +65,18 @@ function bootsProfile({ identity, boot }: NodeSpec, { secureboot }: ImagePlan, t
 }
 
 const LOOK_AGAIN_MS = 2_000;
-/** A factory that is away is not asked all the time. */
+/** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
 export interface FollowedFile extends CatalogParts {
   readonly source: ClusterSource;
-  /** As `source` has read it at the start. */
+  /** The cluster as loaded at startup. */
   readonly cluster: Cluster;
-  /** After each look: why an older state is served, or undefined. */
+  /** Called after each poll with the reason why the catalog is stale, or undefined. */
   onProblem(problem: string | undefined): void;
 }
 
-/** Calls back with each new state until the command is stopped. A file that is broken for a while changes nothing. */
+/** Polls the cluster file until the command stops, and calls `onChange` with each new catalog. An invalid file leaves the catalog unchanged. */
 export async function followBootCatalog(
   host: ServerHost,
   followed: FollowedFile,
@@ -113,7 +111,7 @@ export async function followBootCatalog(
   }
 }
 
-/** For comparing: an edited comment changes nothing that is served. */
+/** Serialises the model for comparison, so that editing a comment triggers no reload. */
 function serialize(cluster: Cluster): string {
   return JSON.stringify(cluster, (_key, value: unknown) => {
     if (value instanceof Map) return [...value];

@@ -1,4 +1,4 @@
-/** Configs for nodes that boot from the network and were armed: the config server beside the boot server, and who is led to it. */
+/** Runs the config server beside the boot server, and points armed nodes to it. */
 import { IchorError } from '../../base/errors.ts';
 import type { BootDirectory } from '../../netboot/boot/directory.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
@@ -12,9 +12,9 @@ import type { ClusterSource, ServerHost } from './host.ts';
 
 export interface BootConfigs {
   readonly server: ConfigServer;
-  /** Kernel arguments; empty for a node that is not armed, or installed: it waits in maintenance. */
+  /** Kernel arguments that point to the config server. Empty if the node is installed or not armed; an unarmed node waits in maintenance mode. */
   argumentsFor(node: string): readonly string[];
-  /** Promised and given configs of the server before this one. */
+  /** The arming and delivery status restored from the previous server's journal. */
   readonly standings: Standings;
   close(): void;
 }
@@ -51,7 +51,7 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
   };
 }
 
-/** Which machines are led here is decided before any of them asks for its config. */
+/** Refreshes periodically, because the boot server needs the arming status before a machine requests its config. */
 async function refreshAgain(server: ConfigServer, signal: AbortSignal): Promise<void> {
   const clock = wallClock;
   while (!signal.aborted) {
@@ -62,7 +62,7 @@ async function refreshAgain(server: ConfigServer, signal: AbortSignal): Promise<
 
 const REFRESH_MS = 5_000;
 
-/** Secure Boot takes no arguments from outside: those that lead to the config have to be in the signed image. */
+/** Throws if an armed Secure Boot node's signed image lacks the config URL. Secure Boot accepts no external kernel arguments. */
 export function refuseUntold(
   directory: BootDirectory,
   armed: readonly string[],

@@ -1,4 +1,4 @@
-/** Addresses for machines where the boot server is the DHCP server too: those of the cluster file, and a range. */
+/** Leases addresses from the cluster file and from a range, when the boot server is also the DHCP server. */
 import * as z from 'zod';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { LeaseNetwork } from '../../netboot/dhcp/full.ts';
@@ -18,7 +18,7 @@ export interface LeaseNeeds {
   cluster(): Cluster;
 }
 
-/** One file for all boot servers of a cluster, one after the other. */
+/** A fixed run id, so that successive boot servers of a cluster share one journal. */
 const RUN_ID = 'netboot-leases';
 
 const record = z.object({ kind: z.literal('lease'), mac: z.string(), address: z.string() });
@@ -29,7 +29,7 @@ export async function openLeases(host: ServerHost, needs: LeaseNeeds): Promise<L
   const ranges = parseRanges(range, subnet);
   const { kept, keep } = await openLeaseJournal(host, needs);
   const books = new Map<string, LeaseBook>();
-  /** Worked out once for a cluster file: every packet asks for them. */
+  /** Cached per version of the cluster file, because every packet needs the networks. */
   let served: { readonly cluster: Cluster; readonly networks: ReadonlyMap<string, ServedNetwork> } | undefined;
   const networks = (): ReadonlyMap<string, ServedNetwork> => {
     const now = cluster();
@@ -94,11 +94,11 @@ interface Range {
   readonly to: number;
 }
 
-/** Nodes get their own addresses, and no other machine gets one. */
+/** An empty range: only nodes with reserved addresses get a lease. */
 const NO_RANGE: Range = { from: 1, to: 0 };
 const NOTHING: LeasePlan = { ...NO_RANGE, reserved: new Map(), taken: new Set() };
 
-/** By the addresses of nodes that are not in the server's own network. */
+/** The subnets of nodes whose static address is outside the server's subnet. */
 function subnetsBehindRelays({ nodes }: Cluster, own: string): readonly string[] {
   return nodes.flatMap(({ address }) => {
     if (address.kind !== 'static' || isInside(address.ip, own)) return [];
@@ -129,7 +129,7 @@ function networkIn(
   };
 }
 
-/** A node with several cards has its address on the first: two of them with one address would cut each other off. */
+/** Reserves each node's address for its first MAC only, to avoid an address conflict between its NICs. */
 function reservationsOf({ nodes }: Pick<Cluster, 'nodes'>, subnet: string): ReadonlyMap<string, Reservation> {
   return new Map(
     nodes.flatMap((node) => {
@@ -147,7 +147,7 @@ function subnetOf({ cidr }: Interface): string {
   return parsed === undefined ? cidr : networkOf(parsed);
 }
 
-/** `10.0.4.50-10.0.4.99`, and behind relays `10.0.9.50-10.0.9.99/24`; by their networks. */
+/** Parses ranges such as `10.0.4.50-10.0.4.99`, or `10.0.9.50-10.0.9.99/24` behind a relay. The result is keyed by subnet. */
 function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
   const ranges = new Map<string, Range>();
   for (const part of text.split(',')) {
@@ -160,7 +160,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
         'invalid-input',
         isRange
           ? `--addresses ${text} names two ranges in ${subnet}`
-          : `--addresses ${part.trim()} is no range of addresses in ${subnet}`,
+          : `--addresses ${part.trim()} is not a range of addresses in ${subnet}`,
         {
           hint: 'Write the first and the last one: 10.0.4.50-10.0.4.99. For a network behind a relay add its prefix, after a comma: 10.0.9.50-10.0.9.99/24.',
         },

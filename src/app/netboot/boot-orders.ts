@@ -1,4 +1,4 @@
-/** What an operator can order for installed nodes while the boot server runs. Each order is for all of its nodes, or throws and changes nothing. */
+/** Operator commands for installed nodes while the boot server runs. A command applies to all its nodes, or throws and changes nothing. */
 import { IchorError } from '../../base/errors.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -6,18 +6,18 @@ import { nodesToArm } from './arming.ts';
 import type { MachineStanding } from './boot-standing.ts';
 
 export interface BootOrders {
-  /** They get Talos from the network at their next start. Their disks stay as they are. */
+  /** Makes the nodes netboot Talos at their next start, without touching their disks. */
   boot(nodes: readonly NodeSpec[]): void;
-  /** Their system disks are wiped at their next start from the network. Then they are installed again. */
+  /** Wipes the nodes' system disks at their next network boot, then reinstalls them. */
   reinstall(nodes: readonly NodeSpec[]): Promise<void>;
-  /** Arming an installed node would have no effect. */
+  /** Throws if a node is installed, since arming it would have no effect. */
   refuseInstalled(nodes: readonly NodeSpec[]): void;
 }
 
 export interface OrderParts {
   readonly standing: Pick<MachineStanding, 'order' | 'diskOf'>;
   readonly configServer: Pick<ConfigServer, 'arm'> | undefined;
-  /** For how long a node that is installed again may fetch its config. */
+  /** How long a reinstalled node may fetch its config. */
   readonly armMs: number;
   /** Rejects if the cluster itself shows that one of these nodes may not be wiped. */
   readonly checkReinstall: (nodes: readonly string[]) => Promise<void>;
@@ -52,11 +52,11 @@ function refuseToWipe({ name, role, image }: NodeSpec): void {
   if (role === 'controlplane')
     throw new IchorError(
       'refused',
-      `${name} is a control plane, and its disk holds a member of etcd. \`ichor reset ${name} system-disk\` takes that out of the cluster first; then type \`boot ${name}\``,
+      `${name} is a control plane, and its disk holds a member of etcd. \`ichor reset ${name} system-disk\` removes the member first; then type \`boot ${name}\``,
     );
   if (image.secureboot)
     throw new IchorError(
       'refused',
-      `${name} boots with Secure Boot, and takes no order to wipe its disk from here. Use \`ichor reset ${name} system-disk\`, then type \`boot ${name}\``,
+      `${name} boots with Secure Boot, so the boot server cannot wipe its disk. Use \`ichor reset ${name} system-disk\`, then type \`boot ${name}\``,
     );
 }

@@ -1,6 +1,6 @@
 /**
- * Facts about the machines' disks: kept from earlier runs, and read from Talos on them with the cluster's secrets. Without secrets nobody
- * can have installed anything yet.
+ * Tracks each machine's install status, from the journal and from the Talos API. If the cluster has no secrets yet, no machine counts as
+ * installed.
  */
 import { messageOf } from '../../base/errors.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
@@ -15,17 +15,17 @@ import type { ClusterSource, ServerHost } from './host.ts';
 
 export interface MachineStanding {
   diskOf(node: string): DiskState;
-  /** What is to be given to a node that boots from the network at every start. */
+  /** The image to serve to a node that always boots from the network. */
   diskImageOf(node: string): DiskImage | undefined;
-  /** It was given Talos at this address. */
+  /** Records that the node was served Talos at this address. */
   started(node: string, address: string): void;
-  /** Talos on it asked from this address, which may be another one than iPXE had. */
+  /** Records the address that Talos uses on the node, which may differ from iPXE's. */
   isAt(node: string, address: string): void;
-  /** The order that it gets at its next start, for any content of its disk. */
+  /** Sets the action for the node's next boot, regardless of its disk's contents. */
   order(node: string, state: 'from-network' | 'wipe'): Promise<void>;
-  /** It has fetched the image that wipes its disk, and gets that no second time. */
+  /** Records that the node fetched the wipe image, so that it is not served twice. */
   wiped(node: string): Promise<void>;
-  /** Reads what other servers have kept. False when they may have kept something that cannot be read now. */
+  /** Reads other servers' records. Returns false if the shared store cannot be read. */
   catchUp(): Promise<boolean>;
 }
 
@@ -33,17 +33,17 @@ export interface StandingNeeds {
   readonly source: ClusterSource;
   cluster(): Cluster;
   onStage(node: string, address: string, stage: MachineStage): void;
-  /** A node that boots from the network at every start has this on its disk, or will have. */
+  /** Prefetches the image that is, or soon will be, on the disk of a node that always netboots. */
   prepareDisk(node: string, image: DiskImage): void;
 }
 
-/** Secrets are made by the first `ichor apply`, which may come after the first machine has booted. */
+/** Poll interval for the bundle. The first `ichor apply` creates it, possibly after a machine has booted. */
 const LOOK_FOR_SECRETS_MS = 5_000;
 const REFRESH_MS = 5_000;
 
 export async function followStanding(host: ServerHost, needs: StandingNeeds): Promise<MachineStanding> {
   const followed = new FollowedStanding(host, needs);
-  // Secrets that are there and cannot be opened end the command before it has answered anybody.
+  // Open an existing bundle now, so that a failure stops the command before it serves anything.
   if (needs.source.hasBundle(needs.cluster())) await followed.open();
   else void followed.openLater();
   return followed;
@@ -140,7 +140,7 @@ class FollowedStanding implements MachineStanding {
     if (signal.aborted) return;
     await this.open().catch((reason: unknown) =>
       this.#host.warn(
-        `whether machines are installed is not seen: ${messageOf(reason)}. Let their firmware start the disk first.`,
+        `Ichor cannot detect whether machines are installed: ${messageOf(reason)}. Put the disk first in their boot order.`,
       ),
     );
   }
@@ -165,7 +165,7 @@ class FollowedStanding implements MachineStanding {
     });
   }
 
-  /** Another server of the same cluster, or a person at it, may have seen or ordered something else. */
+  /** Periodically picks up the observations and orders of the cluster's other boot servers. */
   async #refreshAgain(standing: Standing): Promise<void> {
     const { signal } = this.#host;
     while (!signal.aborted) {

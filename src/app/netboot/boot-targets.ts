@@ -13,7 +13,7 @@ import type { FetchImage } from './host.ts';
 
 export interface TargetWithFiles {
   readonly target: BootTarget;
-  /** By the path under the server's root. */
+  /** Keyed by path below the server's root. */
   readonly files: ReadonlyMap<string, CachedAsset>;
 }
 

@@ -1,4 +1,4 @@
-/** Follows how far machines come that boot from the network, keeps it, and tells of those that stop on the way. */
+/** Records the progress of network boots, and reports machines that get stuck. */
 import { messageOf } from '../../base/errors.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
 import { stuckMachine, type BootNews, type Timelines } from '../../netboot/boot/timeline.ts';
@@ -10,7 +10,7 @@ import type { ServerHost } from './host.ts';
 export interface BootTimelines {
   timelines(): Timelines;
   take(news: BootNews): void;
-  /** Why the last record was not kept. */
+  /** The reason why the last record could not be saved. */
   problem(): string | undefined;
 }
 
@@ -29,7 +29,7 @@ export async function followTimelines(
   const journal = await openTimelines(host.surroundings.store.journal, cluster);
   const startedAt = clock.now();
   let problem: string | undefined;
-  /** By machine and step, so that each is reported once. */
+  /** Keyed by machine and step, so that each stall is reported once. */
   const told = new Set<string>();
 
   async function look(): Promise<void> {
@@ -74,7 +74,7 @@ export async function followTimelines(
   };
 }
 
-/** The history of a cluster's machines at the boot servers that use this store. With `say`, a shared store that is away is only a warning. */
+/** Reads a cluster's network boot history. If `say` is given, an unreachable shared store causes only a warning. */
 export function readBootTimelines(store: Store, cluster: string, say?: (text: string) => void): Promise<Timelines> {
   return readTimelines(store.journal, cluster).catch((reason: unknown) => {
     if (say === undefined || !store.isShared) throw reason;

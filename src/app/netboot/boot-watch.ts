@@ -1,4 +1,4 @@
-/** Follows machines that booted from the network until they run from their disk, by asking Talos on them. */
+/** Polls netbooted machines through the Talos API until they run from disk. */
 import { meet } from '../../observe/discovery/connect.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
@@ -19,20 +19,20 @@ export interface BootWatchParts {
   readonly signal: AbortSignal;
   cluster(): Cluster;
   diskOf(node: string): DiskState;
-  /** Whether anything was ever seen or ordered for its disk. */
+  /** True if any disk state or order was ever recorded for the node. */
   isRecorded(node: string): boolean;
-  /** For its next start: that it runs until then does not end the order. */
+  /** True if an order is pending for the node's next boot. Seeing the node running does not cancel the order. */
   isOrdered(node: string): boolean;
-  /** By whichever server of the cluster. */
+  /** The latest boot of each node, from any of the cluster's boot servers. */
   startsOf(): ReadonlyMap<string, Start>;
-  /** A change only. */
+  /** Called when a node's stage changes. */
   onStage(node: string, address: string, stage: MachineStage): Promise<void>;
 }
 
 export interface BootWatch {
-  /** The machine has just been given Talos: from now on it is looked for, at this address too. */
+  /** Starts polling a node that was just served Talos, at this address as well as its configured one. */
   expect(node: string, address: string): void;
-  /** Ends when the signal does. */
+  /** Resolves after the signal aborts. */
   readonly ended: Promise<void>;
 }
 
@@ -43,10 +43,10 @@ const LONGEST_BOOT_MS = 60 * 60_000;
 
 export function watchBoots(parts: BootWatchParts): BootWatch {
   const { clock, dialer, signal } = parts;
-  /** With the address that the machine had while it booted. */
+  /** Maps each polled node to the address it had while booting. */
   const expected = new Map<string, string>();
   const stages = new Map<string, MachineStage>();
-  /** Times of the starts that were looked at. */
+  /** The time of each node's last processed boot. */
   const taken = new Map<string, number>();
   const probe = createTcpProbe(dialer, clock);
   const connector = createTalosConnector({ clock, dialer });
@@ -62,7 +62,7 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
     }
   }
 
-  /** A server that is gone may have given them Talos, and only it would look for them. */
+  /** Also polls nodes that another server booted, since that server may have stopped. */
   function expectOthers(): void {
     for (const [node, { address, time }] of parts.startsOf()) {
       if (taken.get(node) === time) continue;
@@ -76,10 +76,10 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
     let sweptAt = -Infinity;
     while (!signal.aborted) {
       expectOthers();
-      // Those that run are installed, whatever this server has seen: a server on another computer may have booted them.
+      // Periodically check other nodes too: a server on another computer may have installed them.
       const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
       const isFirst = sweptAt === -Infinity;
-      // Later on a node that still runs may have been ordered to boot from the network.
+      // Later sweeps skip recorded nodes, since a running node may have been ordered to netboot.
       const isToBeAsked = (name: string): boolean =>
         isFirst ? parts.diskOf(name) === 'from-network' && !parts.isOrdered(name) : !parts.isRecorded(name);
       if (isSweep) sweptAt = monotonic(clock);
@@ -116,8 +116,8 @@ async function stageAt(
     if (mode === 'maintenance') return 'maintenance';
     const stage = status?.stage;
     if (stage === 'installing') return 'installing';
-    // Talos may also run its config from memory alone; then it has no disk of its own.
-    // A control plane boots until its etcd is bootstrapped.
+    // Require a system disk, since Talos can also run from memory. Accept `booting`, since a control plane stays in that stage until etcd is
+    // bootstrapped.
     const isUp = stage === 'running' || stage === 'booting';
     const isOnDisk = isUp && (await readOne(session, systemDiskKind, undefined, { signal })) !== undefined;
     return isOnDisk ? 'installed' : undefined;

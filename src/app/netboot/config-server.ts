@@ -1,4 +1,4 @@
-/** A running config server, put together: what it renders from, who signs for it, and what it remembers of the one before. */
+/** Starts the config server with its config source, TLS certificate and journal. */
 import type { Duplex } from 'node:stream';
 import { messageOf } from '../../base/errors.ts';
 import { createConfigServer, type ConfigServer } from '../../netboot/http/config-server.ts';
@@ -21,11 +21,11 @@ export interface ConfigServerRequest {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly listen: ListenAddress;
-  /** Names and addresses by which machines call it. */
+  /** The names and addresses that machines use to reach the server. */
   readonly hosts: readonly string[];
   /** Plain HTTP. */
   readonly isInsecure: boolean;
-  /** Whether something checks if machines are installed, and tells the server. */
+  /** True if the caller detects installed machines and notifies the server. */
   readonly hearsOfInstalls?: boolean;
   tell(event: ConfigServerEvent): void;
 }
@@ -33,9 +33,9 @@ export interface ConfigServerRequest {
 export interface RunningConfigServer {
   readonly server: ConfigServer;
   readonly port: number;
-  /** Promised and given configs of the server before this one. */
+  /** The arming and delivery status restored from the previous server's journal. */
   readonly standings: Standings;
-  /** PEM of the certificate that signs its own. */
+  /** PEM of the CA that signed the server's certificate. */
   readonly authority: string;
   close(): void;
 }
@@ -76,7 +76,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     neighbourOf: readNeighbour,
     onProblem: (reason) => host.warn(`a request broke off: ${messageOf(reason)}`),
   });
-  // `closeAllConnections` knows none that is in its TLS handshake: a machine that died there would keep the program for two minutes.
+  // Track sockets here: `closeAllConnections` misses those in a TLS handshake, so a dead machine would delay exit by two minutes.
   const sockets = new Set<Duplex>();
   listener.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
   const port = await startListening(listener, listen);

@@ -1,4 +1,4 @@
-/** The configs that the config server gives out: made from the current cluster file when a machine asks. */
+/** Renders configs for the config server from the current cluster file, on request. */
 import { IchorError } from '../../base/errors.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { ConfigSource, FoundNode } from '../../netboot/http/config-server.ts';
@@ -11,14 +11,14 @@ import { createNodeRenderer, type OpenedSecrets } from '../../observe/machine-co
 import type { ClusterSource, ServerHost } from './host.ts';
 import { createBundleCheck } from './served-bundle.ts';
 
-/** A cluster as it was loaded, with its secrets opened: once for all machines that ask while the file stays as it is. */
+/** A loaded cluster with its opened secrets, cached until the file changes. */
 interface Prepared {
   readonly cluster: Cluster;
   readonly secrets: OpenedSecrets;
   readonly render: (node: NodeSpec) => RenderedNode;
 }
 
-/** The bundle stays the one that the server was started with, since its authority signs the server's certificate. */
+/** Always uses the bundle from startup, since its CA signed the server's certificate. */
 export function createConfigSource(host: ServerHost, source: ClusterSource, bundle: SecretsBundle): ConfigSource {
   const { file } = source;
   const requireCurrentBundle = createBundleCheck(host, source, bundle);
@@ -61,7 +61,7 @@ export function createConfigSource(host: ServerHost, source: ClusterSource, bund
   };
 }
 
-/** By the identity that it reports; if no node has that, by the network card through which it speaks. */
+/** Matches a machine to a node by its reported identity, falling back to the MAC that the request came from. */
 export function findNode(cluster: Cluster, machine: AskingMachine): FoundNode {
   const { mac, neighbour } = machine;
   const named = nodesWith(cluster, machine, mac);

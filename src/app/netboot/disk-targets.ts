@@ -1,4 +1,4 @@
-/** Images that are fetched while the server runs: what is on a disk that does not boot, and what a profile of matchbox has stood in for. */
+/** Fetches images on demand: the installed image of a node that always netboots, and images that were deferred in favour of a matchbox profile. */
 import { messageOf } from '../../base/errors.ts';
 import type { BootTarget } from '../../netboot/boot-target.ts';
 import type { DiskImage } from '../../netboot/boot/disk-image.ts';
@@ -10,9 +10,9 @@ import { createTargetFetcher } from './boot-targets.ts';
 import type { FetchImage, ServerHost } from './host.ts';
 
 export interface DiskTargets {
-  /** Undefined as long as its files are not here. */
+  /** Returns undefined until the image is downloaded. */
   find(node: BootNode, image: DiskImage): BootTarget | undefined;
-  /** The node's image as the file has it; undefined as long as its files are not here. */
+  /** The image that the cluster file specifies for the node. Undefined until it is downloaded. */
   findOwn(node: BootNode): BootTarget | undefined;
   readonly files: ReadonlyMap<string, ServedFile>;
 }
@@ -25,7 +25,7 @@ export interface DiskTargetNeeds {
 
 type Fetched = { readonly target: BootTarget } | { readonly triedAt: number };
 
-/** A factory that is away is not asked all the time. */
+/** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
 export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster }: DiskTargetNeeds): DiskTargets {
@@ -44,7 +44,7 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
       fetched.set(key, { target: found.target });
     } catch (reason) {
       const what =
-        image === undefined ? `the image of ${name}` : `${name} has Talos ${image.talos} on its disk, and that`;
+        image === undefined ? `the image of ${name}` : `${name} has Talos ${image.talos} on its disk, and that image`;
       if (!host.signal.aborted) host.warn(`${what} cannot be fetched: ${messageOf(reason)}`);
     }
   }
@@ -69,7 +69,7 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
   };
 }
 
-/** Its patches may name an installer, which would count before the schematic. */
+/** Drops the node's patches, because an installer set there would override the schematic. */
 function withImage(node: NodeSpec, { talos, schematic }: DiskImage): NodeSpec {
   const { installer: _, ...image } = node.image;
   return { ...node, talos, patches: [], image: { ...image, schematic } };

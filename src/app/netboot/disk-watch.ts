@@ -1,6 +1,6 @@
 /**
- * Follows what is on the disks of nodes that boot from the network at every start: what runs on them, and from then on machined's log, which alone
- * says that the disk was written or that the other boot entry counts again.
+ * Tracks the installed image of nodes that always netboot. Reads the running image, then follows machined's log, which is the only source for
+ * disk writes and rollbacks.
  */
 import { parseInstallerImage } from '../../images/urls.ts';
 import { meet } from '../../observe/discovery/connect.ts';
@@ -35,15 +35,15 @@ export interface DiskWatchParts {
   addressesOf(node: NodeSpec): readonly string[];
   imagesOf(node: string): DiskImages | undefined;
   keep(node: string, images: DiskImages): Promise<void>;
-  /** It will be asked for soon. */
+  /** Prefetches an image that the node will request soon. */
   prepare(node: string, image: DiskImage): void;
-  /** Its disk has no Talos any more. */
+  /** Called when the node's disk no longer holds Talos. */
   onEmpty(node: string): Promise<void>;
 }
 
 const LOOK_MS = 2_000;
 
-/** Ends when the signal does. */
+/** Runs until the signal aborts. */
 export async function watchDisks(parts: DiskWatchParts): Promise<void> {
   const { clock, signal, cluster } = parts;
   const watch = new DiskWatch(parts);
@@ -68,7 +68,7 @@ class DiskWatch {
     this.#parts = parts;
   }
 
-  /** As long as the node answers. */
+  /** Follows the node until it stops responding. */
   async follow(node: NodeSpec): Promise<void> {
     const { clock, dialer, credentials, signal, addressesOf } = this.#parts;
     const connector = createTalosConnector({ clock, dialer });
@@ -104,7 +104,7 @@ class DiskWatch {
     await keep(node, images);
     prepare(node, images.current);
     let writing: DiskImage | undefined;
-    // What was said before counts where something is going on, and nobody has heard it yet.
+    // Replay recent log lines if an upgrade or reboot is in progress and no disk write is recorded yet.
     const isNews = isGoing && images.writtenIn !== bootId;
     const request = { id: 'machined', follow: true, tailLines: isNews ? LINES_OF_A_SEQUENCE : 0 };
     for await (const line of session.logs(request, { signal })) {
@@ -125,7 +125,7 @@ class DiskWatch {
 
 const LINES_OF_A_SEQUENCE = 500;
 
-/** An image that no factory made has no kernel to be fetched: what comes closest is the plain one. */
+/** A custom installer has no kernel to download, so the vanilla schematic is the closest match. */
 function imageIn(installer: string, running: DiskImage): DiskImage {
   const parsed = parseInstallerImage(installer);
   const { talos = running.talos } = parsed;

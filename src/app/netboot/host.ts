@@ -1,4 +1,4 @@
-/** What the boot server and the config server need from the program that runs them. */
+/** The interfaces that the boot server and config server need from the calling program. */
 import type { Random } from '../../base/system.ts';
 import type { CachedAsset } from '../../images/cache/asset-cache.ts';
 import type { ImageUrls } from '../../images/urls.ts';
@@ -15,11 +15,11 @@ import type { Surroundings } from '../environment/surroundings.ts';
 export interface ServerHost {
   readonly surroundings: Surroundings;
   readonly random: Random;
-  /** Ends the work in the background. */
+  /** Stops background work. */
   readonly signal: AbortSignal;
-  /** A sentence for the operator. */
+  /** Shows a message to the operator. */
   inform(text: string): void;
-  /** The same, about something that went wrong and does not stop the server. */
+  /** Shows a warning about a non-fatal problem. */
   warn(text: string): void;
 }
 
@@ -31,11 +31,11 @@ export interface ClusterSource {
   hasBundle(cluster: Cluster): boolean;
   openBundle(cluster: Cluster): Promise<SecretsBundle>;
   issueCredentials(bundle: SecretsBundle): Promise<TalosCredentials>;
-  /** With their secrets resolved. */
+  /** Returns the cluster's features with their secrets resolved. */
   openFeatures(cluster: Cluster): Promise<readonly ResolvedFeature[]>;
   /** Observes the cluster, and rejects if any of these nodes may not be wiped. */
   checkReinstall(cluster: Cluster, nodes: readonly string[]): Promise<void>;
-  /** What Talos would say about these configs. */
+  /** Validates the configs as Talos would. */
   verify(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>, secrets: OpenedSecrets): readonly Finding[];
 }
 

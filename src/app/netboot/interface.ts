@@ -21,7 +21,7 @@ function ipv4Interfaces(): readonly Interface[] {
   );
 }
 
-/** The one that is asked for, else the one in the cluster's network, else the only one. */
+/** Picks the interface with the requested address. By default, picks the one in the cluster's network, or the only one. */
 export function chooseInterface(
   cluster: Cluster,
   address: string | undefined,
@@ -43,7 +43,7 @@ export function chooseInterface(
   throw new IchorError(
     'invalid-input',
     address === undefined
-      ? `this computer has ${only === undefined ? 'no interface with an IPv4 address' : 'several interfaces that could be the one'}`
+      ? `this computer has ${only === undefined ? 'no interface with an IPv4 address' : 'several suitable interfaces'}`
       : `no interface of this computer has the address ${address}`,
     { hint: `Name its address in the machines’ network with --listen IP:PORT. There are: ${list}.` },
   );

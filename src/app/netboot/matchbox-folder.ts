@@ -1,4 +1,4 @@
-/** An existing folder of matchbox beside the boot server: its current groups and profiles, and its assets except for those with keys. */
+/** Serves an existing matchbox data folder: its groups, profiles and assets, except assets that contain keys. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -11,7 +11,7 @@ import type { ServerHost } from './host.ts';
 
 export interface MatchboxFolder {
   tree(): MatchboxTree;
-  /** By a path such as `assets/talos/vmlinuz`, without `..`. */
+  /** Looks up a path such as `assets/talos/vmlinuz`. The path must not contain `..`. */
   asset(path: string): ServedFile | undefined;
 }
 
@@ -38,7 +38,7 @@ export function openMatchboxFolder(host: ServerHost, folder: string, clock: Cloc
         tree = readTree(folder);
         tell();
       } catch {
-        // The folder is being written again: the content that was read before stays.
+        // The folder is probably being rewritten, so keep the previous contents.
       }
     }
   })();
@@ -65,7 +65,7 @@ function namesIn(folder: string, part: string): readonly string[] {
   try {
     return readdirSync(join(folder, part)).filter((name) => name.endsWith('.json'));
   } catch (reason) {
-    throw new IchorError('not-found', `${folder} is no data folder of matchbox: ${messageOf(reason)}`, {
+    throw new IchorError('not-found', `${folder} is not a matchbox data folder: ${messageOf(reason)}`, {
       hint: 'Name the folder that matchbox has as -data-path.',
     });
   }

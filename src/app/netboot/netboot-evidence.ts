@@ -1,4 +1,4 @@
-/** Looks from the boot server's own computer at what machines will meet when they boot. Nothing is changed. */
+/** Probes the network boot setup from the boot server's host. Changes nothing. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { messageOf } from '../../base/errors.ts';
@@ -20,7 +20,7 @@ export interface EvidenceRequest {
   readonly own: Interface;
   /** TCP port of the boot server. */
   readonly port: number;
-  /** Where the boot server keeps its records. */
+  /** The store that holds the boot server's records. */
   readonly store: Store;
 }
 
@@ -71,7 +71,7 @@ async function whatAnswers({ signal }: Probing, http: string): Promise<NetbootEv
   }
 }
 
-/** A server of an earlier version has no such page. */
+/** Returns an empty list for older servers, which have no `/problems` page. */
 async function readProblems({ signal }: Probing, http: string): Promise<readonly string[]> {
   const answer = await fetch(`${http}/problems`, { signal });
   const text = await answer.text();
@@ -88,12 +88,12 @@ function takenPorts(address: string, httpPort: number): readonly TakenPort[] {
   return needed.flatMap(([protocol, port, name]): readonly TakenPort[] => {
     const use = portUse(protocol, port);
     if (use === undefined || (use.address !== '0.0.0.0' && use.address !== address)) return [];
-    // A DHCP server that shares its port and this one both hear every broadcast.
+    // Port 67 can be shared with another DHCP server: both receive every broadcast.
     return [{ name, isShared: port === 67, ...(use.owner !== undefined && { owner: use.owner }) }];
   });
 }
 
-/** A container's card is one end of a pair whose other end is outside. */
+/** True if this process is in a container and the interface is one end of a veth pair. */
 function isContained(name: string): boolean {
   if (!existsSync('/.dockerenv') && !existsSync('/run/.containerenv')) return false;
   const read = (file: string): string => {
@@ -106,7 +106,7 @@ function isContained(name: string): boolean {
   return read('iflink') !== read('ifindex');
 }
 
-/** Undefined where the rules cannot be read. */
+/** The needed ports that the firewall blocks. Undefined if its rules cannot be read. */
 function closedPorts(needed: readonly string[]): readonly string[] | undefined {
   for (const [program, ...args] of [
     ['nft', 'list', 'ruleset'],
@@ -118,7 +118,7 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
   return undefined;
 }
 
-/** iPXE for each kind of firmware, from the address that DHCP names. */
+/** Fetches the iPXE binary for each firmware type over TFTP. */
 async function fetchBinaries({ signal }: Probing, { address }: Interface): Promise<readonly FetchedThing[]> {
   const clock = wallClock;
   const found: FetchedThing[] = [];
@@ -129,13 +129,13 @@ async function fetchBinaries({ signal }: Probing, { address }: Interface): Promi
       messageOf,
     );
     signal.throwIfAborted();
-    // Most networks have no ARM64 machines, and Debian no iPXE for them.
+    // Ignore a missing ARM64 binary: most networks have no such machines, and Debian ships no iPXE for them.
     if (problem === undefined || arch === 'amd64') found.push({ url, ...(problem !== undefined && { problem }) });
   }
   return found;
 }
 
-/** The files that the nodes' scripts name: each address once. */
+/** Checks each distinct URL in the nodes' iPXE scripts. */
 async function fetchImages(
   { signal }: Probing,
   { cluster }: EvidenceRequest,
@@ -146,7 +146,8 @@ async function fetchImages(
     const [mac = '', uuid = '', serial = ''] = [identity.macs[0], identity.uuid, identity.serial];
     const query = new URLSearchParams({ mac, uuid, serial, check: '1' });
     const script = await fetch(`${http}/ipxe?${query}`, { signal }).then((answer) => answer.text());
-    // A profile of matchbox may name paths, which iPXE resolves against the script's URL, and settings, which only a machine can fill in.
+    // A matchbox profile may use relative paths, which iPXE resolves against the script's URL, and variables, which only the machine can
+    // expand.
     for (const [, url = ''] of script.matchAll(/^(?:kernel|initrd)(?: (?:--name|-n) \S+)? (\S+)/gm))
       if (URL.canParse(url, http) && !url.includes('${')) urls.add(new URL(url, http).href);
   }

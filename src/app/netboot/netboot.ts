@@ -1,4 +1,4 @@
-/** Starts the boot server of a cluster with all that belongs to it: images, the records of machines, leases, and the config server of armed nodes. */
+/** Starts a cluster's boot server with its images, machine records, leases, and the config server for armed nodes. */
 import { setMaxListeners } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
@@ -30,7 +30,7 @@ import { openMatchboxFolder, type MatchboxFolder } from './matchbox-folder.ts';
 
 export interface NetbootRequest {
   readonly source: ClusterSource;
-  /** As `source` has read it at the start. */
+  /** The cluster as loaded at startup. */
   readonly cluster: Cluster;
   readonly fetchImage: FetchImage;
   readonly own: Interface;
@@ -38,7 +38,7 @@ export interface NetbootRequest {
   readonly configPort: number;
   readonly arming: Arming;
   readonly unknown: 'hold' | 'ignore';
-  /** `10.0.4.50-10.0.4.99`: this server gives out the addresses too. */
+  /** A DHCP range such as `10.0.4.50-10.0.4.99`. If set, this server also leases addresses. */
   readonly addresses: string | undefined;
   readonly ipxeFolder: string | undefined;
   readonly matchboxFolder: string | undefined;
@@ -47,7 +47,7 @@ export interface NetbootRequest {
   onConfigEvent(event: ConfigServerEvent): void;
 }
 
-/** What the server found when it started. */
+/** A summary of the server's setup at startup. */
 export interface NetbootIntroduction {
   readonly interface: string;
   readonly address: string;
@@ -55,13 +55,13 @@ export interface NetbootIntroduction {
   readonly nodes: readonly string[];
   /** Nodes that the file does not identify. */
   readonly left: readonly string[];
-  /** iPXE's, as far as they were found. */
+  /** The names of the iPXE binaries that were found. */
   readonly binaries: readonly string[];
   readonly unknown: 'hold' | 'ignore';
   readonly hearsBroadcasts: boolean;
-  /** From which this server itself gives out addresses. */
+  /** The address range that this server leases from. */
   readonly range?: string;
-  /** Other DHCP servers; absent where they could not be asked for. */
+  /** Other DHCP servers. Absent if the probe could not run. */
   readonly others?: readonly FoundDhcpServer[];
   /** Nodes that the file puts into other networks. */
   readonly remote: readonly RemoteNetwork[];
@@ -72,7 +72,7 @@ export interface RunningNetboot {
   /** Runs only if a node was armed at the start. */
   readonly configServer: ConfigServer | undefined;
   readonly orders: BootOrders;
-  /** As it is served now. */
+  /** The version of the cluster that is currently served. */
   cluster(): Cluster;
   timelines(): Timelines;
   close(): void;
@@ -82,7 +82,7 @@ export interface RunningNetboot {
 export async function startNetboot(host: ServerHost, request: NetbootRequest): Promise<RunningNetboot> {
   const ending = new AbortController();
   const signal = AbortSignal.any([host.signal, ending.signal]);
-  // Every machine that is looked for listens to it.
+  // Each polled machine adds a listener to the signal.
   setMaxListeners(0, signal);
   const closeLater = (part: { close(): void }): void => ending.signal.addEventListener('abort', () => part.close());
   try {
@@ -97,7 +97,7 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
 interface Setting {
   readonly host: ServerHost;
   readonly request: NetbootRequest;
-  /** Real time also in a simulation, since firmware waits in real time. */
+  /** Always the wall clock, even in a simulation, since firmware waits in real time. */
   readonly clock: Clock;
   closeLater(part: { close(): void }): void;
 }
@@ -128,7 +128,7 @@ async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>
     configs: undefined,
   };
   refuseUntold(served.catalog.directory, arming.nodes, { address: own.address, port: request.configPort });
-  // Before the ports are open: this server would hear itself.
+  // Probe before opening the ports, or this server would answer its own probe.
   const others = await findDhcpServers({
     ...own,
     clock,
@@ -168,7 +168,7 @@ async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>
   };
 }
 
-/** Two servers that do not know of each other give the same address to two machines. */
+/** Refuses if another DHCP server is active, since the two could lease the same address twice. */
 async function openOwnLeases(
   { host, request: { addresses: range, own }, clock }: Setting,
   served: Served,
@@ -182,13 +182,13 @@ async function openOwnLeases(
   });
 }
 
-/** Follows how far the machines have come and what is on their disks. */
+/** Tracks the machines' boot progress and disk contents. */
 async function followMachines({ host, request, clock }: Setting, served: Served): Promise<Machines> {
   const { source, fetchImage, own, onEvent } = request;
   const cluster = (): Cluster => served.cluster;
   const boots = await followTimelines(host, { clock, cluster: cluster().name, tell: onEvent });
   const tell = (event: NetbootEvent): void => {
-    // `ichor doctor netboot` on this computer asks like a machine.
+    // Ignore the probes of `ichor doctor netboot` on this computer.
     if ('mac' in event && event.mac === own.mac) return;
     onEvent(event);
     boots.take(event);
@@ -244,7 +244,7 @@ async function openPorts(
   const { own, unknown, sockets } = request;
   const http = `http://${own.address}:${request.httpPort}`;
   const configArguments = (node: string): readonly string[] => served.configs?.argumentsFor(node) ?? [];
-  // Checked now, and not when the first of these machines asks: the config's arguments may make a kernel command line too long.
+  // Fail at startup if the config arguments make a kernel command line too long.
   for (const { name, target } of served.catalog.directory.nodes) askingForConfig(target, configArguments(name));
   const diskTarget = (node: BootNode): BootTarget | undefined => {
     const image = standing.diskImageOf(node.name);
@@ -278,11 +278,13 @@ async function openPorts(
     });
   const onProblem = (problem: string | undefined): void => void (served.problem = problem);
   void followBootCatalog(host, { ...request, matchbox, onProblem }, (catalog, cluster) => {
-    // A machine may be fetching what the file named before.
+    // Keep serving the previous files, since a machine may still be fetching them.
     const files = new Map([...served.catalog.files, ...catalog.files]);
     Object.assign(served, { catalog: { ...catalog, files }, cluster });
     for (const node of catalog.directory.nodes) if (node.isPersistent === true) diskTarget(node);
-    host.inform(`${cluster.file} has changed; its ${catalog.directory.nodes.length} nodes are served as it says now`);
+    host.inform(
+      `${cluster.file} has changed; its ${catalog.directory.nodes.length} nodes are now served from the new version`,
+    );
   });
   return { http, hearsBroadcasts: server.hearsBroadcasts };
 }

@@ -1,9 +1,9 @@
-/** Sockets that systemd has opened for this process (sd_listen_fds): ports below 1024 then take no right. */
+/** Receives sockets from systemd (sd_listen_fds), so that ports below 1024 need no privileges. */
 import { IchorError } from '../../base/errors.ts';
 import type { PassedSockets } from '../../netboot/passed-sockets.ts';
 import { portOfDescriptor, type OpenPort } from './port-owner.ts';
 
-/** Those before it are input, output and errors. */
+/** Descriptors 0 to 2 are stdin, stdout and stderr. */
 const FIRST_DESCRIPTOR = 3;
 
 const ROLES = ['dhcp', 'proxydhcp', 'tftp', 'http'] as const satisfies readonly (keyof PassedSockets)[];
@@ -14,9 +14,9 @@ export interface PassedBy {
   portOf?(descriptor: number): OpenPort | undefined;
 }
 
-/** By their names (`FileDescriptorName=`), else by their ports. */
+/** Assigns each socket a role by its `FileDescriptorName=`, falling back to its port. */
 export function passedSockets({ env, pid, portOf = portOfDescriptor }: PassedBy): PassedSockets {
-  // A process that was started by the one that they were for has inherited only the variables.
+  // A child of the intended process inherits the variables, but not the sockets.
   if (env['LISTEN_PID'] !== String(pid)) return {};
   const names = (env['LISTEN_FDNAMES'] ?? '').split(':');
   const found: { -readonly [Role in keyof PassedSockets]: PassedSockets[Role] } = {};

@@ -1,10 +1,10 @@
-/** Finds the program that has a port of this computer, as Linux shows it in /proc. */
+/** Finds the process that holds a local port, using Linux's /proc. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 export interface PortUse {
-  /** Address at which it listens; 0.0.0.0: all. */
+  /** The listen address. 0.0.0.0 means all interfaces. */
   readonly address: string;
-  /** `dnsmasq (812)`; absent: the process belongs to another user. */
+  /** For example `dnsmasq (812)`. Absent if the process belongs to another user. */
   readonly owner?: string;
 }
 
@@ -21,7 +21,7 @@ export interface OpenPort {
   readonly port: number;
 }
 
-/** Of a socket that this process has. */
+/** The port of one of this process's sockets. */
 export function portOfDescriptor(descriptor: number): OpenPort | undefined {
   const link = targetOf(`/proc/self/fd/${descriptor}`);
   for (const protocol of ['udp', 'tcp'] as const)
@@ -42,7 +42,7 @@ function rowsOf(table: string): readonly Row[] {
   return text.split('\n').flatMap((line) => {
     const columns = line.trim().split(/\s+/);
     const match = /^([0-9A-F]+):([0-9A-F]{4})$/.exec(columns[1] ?? '');
-    // Of TCP only sockets that listen.
+    // Skip TCP sockets that are not listening (state 0A).
     if (match === null || (table.startsWith('tcp') && columns[3] !== '0A')) return [];
     const [, address = '', port = ''] = match;
     const bytes = Buffer.from(address.slice(0, 8), 'hex').reverse();

@@ -1,4 +1,4 @@
-/** Asks the inventory before the boot server orders a wipe. The role in the file does not prove that a machine is that worker. */
+/** Checks the inventory before the boot server orders a wipe. The role in the file does not prove that the machine is a worker. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { bundleRefusal, outdatedBundle } from '../../lifecycle/core/index.ts';
@@ -15,7 +15,7 @@ export async function checkReinstall(
   signal: AbortSignal,
 ): Promise<void> {
   const { observation } = await lifecycle.plan({}, signal);
-  // The wiped node would get no config.
+  // With an outdated bundle, the wiped node would get no config.
   const outdated = outdatedBundle(observation.bundle);
   if (outdated !== undefined) throw bundleRefusal(outdated);
   const inventory = identify(cluster, observation);

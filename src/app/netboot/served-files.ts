@@ -1,7 +1,4 @@
-/**
- * Files that a server gives to anybody: they are written completely, files of an earlier run are removed, and files of others are left and
- * checked.
- */
+/** Writes publicly served files atomically. Removes stale files from earlier runs, and leaves files that Ichor did not create. */
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../../base/written-file.ts';
@@ -24,13 +21,13 @@ export async function writeServedFiles(folder: string, files: ReadonlyMap<string
   return { written: [...files.keys()], removed };
 }
 
-/** Everybody may read it, with any umask. */
+/** Writes a world-readable file, regardless of the umask. */
 export async function writeServedFile(path: string, content: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await replaceFile(path, content, 0o644);
 }
 
-/** Groups of matchbox that are not ours, by path. */
+/** The matchbox groups that Ichor is not writing, keyed by path. */
 export async function groupsBeside(
   folder: string,
   own: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-/** The certificate of a server of ours, signed by the cluster's own authority, which its machines trust anyway once they have a config. */
+/** Issues a TLS certificate for an Ichor server from the cluster's CA, which configured machines already trust. */
 import { isIP } from 'node:net';
 import { inspectCertificate } from '../../pki/inspect.ts';
 import { issueServerCertificate } from '../../pki/issue.ts';
@@ -6,18 +6,18 @@ import { keyForNode } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import type { Random } from '../../base/system.ts';
 
-/** Its key never leaves the process, which holds the authority's own: a short life would protect nothing. */
+/** A short lifetime would add no security: the key never leaves this process, which also holds the CA's key. */
 const LIFETIME_MS = 365 * 24 * 3_600_000;
 
 export interface CertificateRequest {
   readonly authority: PemPair;
-  /** IP addresses and names by which it is called. */
+  /** The IP addresses and DNS names that clients use. */
   readonly hosts: readonly string[];
   readonly now: number;
   readonly random: Random;
 }
 
-/** Valid since its authority is, for a machine whose clock is behind. */
+/** Backdates the certificate to the CA's start date, for machines whose clock is behind. */
 export async function issueOwnCertificate(
   request: CertificateRequest,
 ): Promise<{ readonly cert: string; readonly key: string }> {

@@ -1,4 +1,4 @@
-/** The way to the machines of a cluster: how each is dialled, with which credentials, and where it is looked for. */
+/** Sets up access to a cluster's machines: connectors, credentials and candidate addresses. */
 import { isIP } from 'node:net';
 import type { ReachParts } from '../../observe/discovery/node-sessions.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
@@ -14,7 +14,7 @@ import { endpointHost, readTalosconfig } from '../credentials/talosconfig-check.
 import { selectNodes } from '../project/cluster-file.ts';
 import type { Host } from '../environment/host.ts';
 
-/** Where a node answers right now. */
+/** A node's current address, as given with `--at`. */
 export interface At {
   readonly node: string;
   readonly host: string;
@@ -69,7 +69,7 @@ export function withDnsNames(surroundings: Surroundings, { nodes }: Cluster): Su
   return { ...surroundings, dialer: { ...dialer, dial: (host, port) => dialer.dial(names.get(host) ?? host, port) } };
 }
 
-/** A name that this computer cannot resolve stays a name: a proxy may know it. */
+/** Resolves `--at` hosts and the DNS names of DHCP nodes. An unresolvable name is kept, since a proxy may resolve it. */
 async function placesOf(
   cluster: Cluster,
   { dialer }: Surroundings,
@@ -86,15 +86,15 @@ async function placesOf(
   return new Map(await Promise.all(places));
 }
 
-/** An IPv6 network is too large to search; a machine that waits there for its config has the address of its MAC. */
+/** Derives IPv6 addresses from MACs, as an unconfigured machine does. An IPv6 subnet is too large to scan. */
 function autoconfiguredIps({ nodes, network }: Cluster): readonly string[] {
   const { subnet = '' } = network;
   return nodes.flatMap(({ identity }) => identity.macs.flatMap((mac) => autoconfiguredIp(subnet, mac) ?? []));
 }
 
 /**
- * Where the person's talosconfig says that this very cluster is, as far as the file does not: a cluster whose file was renumbered is
- * found there, and not taken for a new one. Only a place to look at; who answers is judged by its certificate.
+ * The talosconfig's endpoints for this cluster that the file does not list. They keep a renumbered cluster from being mistaken for a new one.
+ * They are only hints: certificates are still verified.
  */
 async function formerEndpoints(host: Host, cluster: Cluster, authority: string): Promise<readonly string[]> {
   const { config } = await readTalosconfig(host).catch(() => ({ config: undefined }));

@@ -1,4 +1,4 @@
-/** Asks several nodes the same question, side by side. A node that does not answer is a result, not a failure. */
+/** Runs the same query on several nodes in parallel. Unreachable nodes are listed in the result instead of failing the call. */
 import { messageOf } from '../../base/errors.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { Reach } from '../../observe/discovery/node-sessions.ts';

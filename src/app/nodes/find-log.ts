@@ -1,11 +1,11 @@
-/** Finds the log that a person means: by the name of a service, of a container, or of a pod. */
+/** Finds a node's log by service, container or pod name. */
 import { IchorError } from '../../base/errors.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { ContainerInfo, LogsRequest, TalosNodeSession } from '../../talos-api/port.ts';
 
 export interface NodeLogs {
   readonly node: string;
-  /** Of Talos itself. */
+  /** The ids of Talos' own logs. */
   readonly ids: readonly string[];
   readonly containers: readonly ContainerInfo[];
 }
@@ -14,7 +14,7 @@ export async function listLogs(session: TalosNodeSession, node: string, signal: 
   const [ids, containers] = await Promise.all([
     session.logIds({ signal }),
     session.containers({ signal }).catch((reason: unknown) => {
-      // In maintenance, and until the node has come that far, there are no pods.
+      // There are no pods in maintenance mode or early in the boot.
       if (isTalosError(reason, 'not-available-yet')) return [];
       throw reason;
     }),

@@ -1,4 +1,4 @@
-/** Asks one node for what an observation does not hold: its hardware, how full its disks are, and its logs. */
+/** Reads node details that an observation omits: hardware, disk usage and logs. */
 import { messageOf } from '../../base/errors.ts';
 import { Reach } from '../../observe/discovery/node-sessions.ts';
 import type { Mount, MemoryUsage, TalosVersion } from '../../talos-api/port-node.ts';
@@ -13,7 +13,7 @@ import { openNode } from './open-node.ts';
 import { openWay, type WayRequest } from './access.ts';
 import { readLoad, type NodeLoad } from './node-usage.ts';
 
-/** A part that the node did not tell is undefined. */
+/** A field is undefined if the node did not report it. */
 export interface MachineDetails {
   readonly version?: TalosVersion | undefined;
   readonly system?: SystemInformation | undefined;
@@ -22,7 +22,7 @@ export interface MachineDetails {
   readonly load?: NodeLoad | undefined;
   readonly partitions?: readonly DiscoveredVolume[] | undefined;
   readonly mounts?: readonly Mount[] | undefined;
-  /** A sentence for each of those. */
+  /** One message for each field that could not be read. */
   readonly unread: readonly string[];
 }
 
@@ -50,13 +50,13 @@ export function readMachineDetails(host: Host, way: WayRequest, node: string): P
 export interface LogTail {
   readonly logs: NodeLogs;
   readonly id: string;
-  /** As the node has them: they may hold secrets. */
+  /** Unredacted log lines, which may contain secrets. */
   readonly lines: readonly string[];
 }
 
 const TAIL = 500;
 
-/** The last lines of a log, which is named as for `ichor logs`. Default: that of `machined`. */
+/** Reads the last lines of a log. `name` is matched as in `ichor logs`. */
 export function readLogTail(host: Host, way: WayRequest, node: string, name = 'machined'): Promise<LogTail> {
   const { signal } = host;
   return withNode(host, way, node, async (session) => {

@@ -1,4 +1,4 @@
-/** Reads on request what changes too often for an observation: the nodes' load and uptime, and a node's pods. */
+/** Reads fast-changing data on demand: node load, uptime and pods. */
 import { IchorError } from '../../base/errors.ts';
 import type { TroubledPod, WarningEvent } from '../../health/evidence.ts';
 import { troubleOf, warningOf } from '../../health/gather/kubernetes.ts';
@@ -34,7 +34,7 @@ export async function readLoad(session: TalosNodeSession, options: CallOptions):
   return { load: load.slice(0, 3), uptimeMs: seconds * 1000 };
 }
 
-/** Asks each node the way that the observation has reached it. A node that does not answer has no value. */
+/** Reads each node's load over the route that the observation used. Unreachable nodes map to undefined. */
 export async function readLoads(
   host: Host,
   { cluster, bundle, surroundings }: WayRequest,
@@ -99,7 +99,7 @@ export async function readNodePods(
   }
 }
 
-/** The doctor passes over pods that have failed or are being deleted. On a dead node, that is what most pods become. */
+/** Also reports failed and terminating pods, which the doctor skips. Most pods on a dead node end up in these states. */
 export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
   const deletedAt = timeAt(pod.metadata, 'deletionTimestamp');
   const name = nameOf(pod);

@@ -4,7 +4,7 @@ import type { NodeConnection, OpenConnection } from '../../observe/discovery/nod
 import type { Reach } from '../../observe/discovery/node-sessions.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 
-/** Directly, or through a control plane that answers. */
+/** Connects directly, or through a reachable control plane. */
 export async function openNode(
   reach: Reach,
   cluster: Cluster,
@@ -29,7 +29,9 @@ export async function openNode(
       hint: '`ichor status` shows what answers for each node.',
     });
   throw new IchorError(reached.code, `${node} does not answer: ${reached.why}`, {
-    hint: reached.hint ?? '`ichor status` shows what can be seen of it. `--at NODE=IP` says where it is now.',
+    hint:
+      reached.hint ??
+      '`ichor status` shows what is known about the node. If its address has changed, pass `--at NODE=IP`.',
   });
 }
 

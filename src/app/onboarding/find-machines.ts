@@ -15,7 +15,7 @@ import type { Host } from '../environment/host.ts';
 export interface FoundMachines {
   /** In the order of their addresses. A machine with several addresses is listed once. */
   readonly machines: readonly Survey[];
-  /** Addresses that answer on Talos' port, and are no candidates. */
+  /** Addresses that answer on the Talos port but cannot be used. */
   readonly skipped: readonly { readonly address: string; readonly why: string }[];
 }
 
@@ -79,7 +79,7 @@ async function surveyWithDisks(read: () => Promise<Survey>, clock: Clock, signal
   }
 }
 
-/** Talos, Kubernetes, SSH, DNS, the web and Windows shares. A refused connection shows a host as well as an open port does. */
+/** Talos, Kubernetes, SSH, DNS, HTTP(S) and SMB. A refused connection also proves that a host exists. */
 const COMMON_PORTS = [TALOS_API_PORT, 6443, 22, 53, 80, 443, 445];
 
 /** False proves little: a host may be off, or drop every packet. */

@@ -12,7 +12,7 @@ export interface DiskOption {
 /** Enough for the images of workloads. A larger disk is better kept for data. */
 const ROOMY_BYTES = 48 * 2 ** 30;
 
-/** The content of an ISO on a drive, the partitions that xorriso gives it, and Ventoy's. */
+/** Signatures of boot media: an ISO file system, and the partition labels of xorriso and Ventoy. */
 const BOOT_MEDIUM = /^(iso9660|Gap\d|ISOHybrid\d?|EFI boot partition|VTOYEFI|Ventoy)$/i;
 
 export function isBootMedium({ cdrom, contents }: ObservedDisk): boolean {
@@ -45,7 +45,7 @@ export function proposedDisk(machine: Survey): DiskOption | undefined {
   );
 }
 
-/** Blank before used, roomy before small, solid-state before spinning, and then the size that is nearest to roomy. */
+/** Prefers blank disks, then those of at least `ROOMY_BYTES`, then SSDs, then the size closest to `ROOMY_BYTES`. */
 function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
   const rank = (disk: ObservedDisk): readonly number[] =>
     [

@@ -47,7 +47,7 @@ export function proposalText(proposal: ClusterProposal): string {
   ].join('\n');
 }
 
-/** What the file gives every node. */
+/** Cluster-wide settings that every node inherits. */
 interface NodeDefaults {
   readonly subnet?: string | undefined;
   readonly talos: string;
@@ -73,7 +73,7 @@ export function nodeFields(
   });
 }
 
-/** These arguments steer the boot medium, and would mislead the installed system. */
+/** Kernel arguments that apply only to the boot medium, and must not reach the installed system. */
 const BOOT_ONLY = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
 
 /** The installed system keeps what the machine needed to boot: a board's overlay, drivers and kernel arguments. */

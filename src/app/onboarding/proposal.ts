@@ -1,4 +1,4 @@
-/** Proposes a cluster for machines in maintenance mode. Pure: the caller asks the network and the person. */
+/** Proposes a cluster for machines in maintenance mode. Pure: the caller does the scanning and prompting. */
 import { compareVersions, minorOf, tagOf } from '../../catalog/version.ts';
 import { hasSeriousDefect, recommendedRelease } from '../../catalog/versions.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
@@ -12,7 +12,7 @@ export interface NodeProposal {
   readonly name: string;
   readonly role: NodeSpec['role'];
   readonly address: string;
-  /** Undefined for a container, and where no disk may be taken without asking. */
+  /** Undefined for a container, or if no disk is safe to use without asking. */
   readonly disk: DiskOption | undefined;
   readonly hardware: readonly string[];
 }
@@ -29,10 +29,10 @@ export interface ClusterProposal {
   readonly nodes: readonly NodeProposal[];
 }
 
-/** What the command line says. */
+/** Settings from the command line. */
 export interface ClusterWishes {
   readonly name: string;
-  /** With fewer machines, the largest odd number is taken. */
+  /** The requested count. If there are fewer machines, the largest odd number that fits is used. */
   readonly controlPlanes: number;
   readonly talos?: string;
   readonly kubernetes?: string;
@@ -59,7 +59,7 @@ export function proposeCluster(machines: readonly Survey[], wishes: ClusterWishe
     kubernetes: tagOf(wishes.kubernetes ?? kubernetesFor(talos)),
     subnet: usual(({ subnet }) => subnet) ?? '',
     gateway: wishes.gateway ?? usual(({ gateway }) => gateway),
-    // The nodes get no IPv6 address from the file.
+    // Skip IPv6 nameservers, since the file gives the nodes no IPv6 address.
     nameservers:
       usual(({ nameservers }) => nameservers.filter((ip) => !ip.includes(':') && !ip.startsWith('127.'))) ?? [],
     timeservers: usual(({ timeservers }) => timeservers.filter((name) => name !== DEFAULT_TIME_SERVER)) ?? [],
@@ -68,7 +68,7 @@ export function proposeCluster(machines: readonly Survey[], wishes: ClusterWishe
   };
 }
 
-/** The machine keeps its address: only that one is known to be free of other hosts. A container shows the hardware of its host. */
+/** Keeps the machine's current address, the only one known to be conflict-free. Ignores a container's hardware, which belongs to its host. */
 export function proposeNode(machine: Survey, { name, role }: Pick<NodeProposal, 'name' | 'role'>): NodeProposal {
   const own =
     machine.platform === 'container'
@@ -118,7 +118,10 @@ function compareForControlPlane(left: Survey, right: Survey): number {
   return drawbacks(left) - drawbacks(right) || surplus(left) - surplus(right);
 }
 
-/** The oldest booted minor, since a machine refuses the config of a newer one. A release with a known defect gives way to the newest patch. */
+/**
+ * Picks the oldest booted minor, since a machine rejects configs for a newer one. A release with a serious defect is replaced by the
+ * recommended patch.
+ */
 function proposedTalos(machines: readonly Survey[]): string {
   const versions = machines.map(({ talos }) => talos).toSorted(compareVersions);
   const booted = versions.findLast((one) => minorOf(one) === minorOf(versions[0] ?? one)) ?? recommendedRelease();

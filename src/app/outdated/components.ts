@@ -1,4 +1,4 @@
-/** The parts of a cluster that have a version: where the file sets it, what runs, and where releases are published. Pure. */
+/** Lists a cluster's versioned components, with their configured version, running versions and release feed. Pure. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { recipesOf } from '../../addons/recipes.ts';
 import { compareVersions } from '../../catalog/version.ts';
@@ -15,18 +15,18 @@ import type { Feed, Release } from './feeds.ts';
 export interface Component {
   /** `talos`, `kubernetes`, or an add-on: `cilium`, `flux`, `longhorn`. */
   readonly name: string;
-  /** For Talos and Kubernetes: the nodes that take their version from this place of the file. */
+  /** The nodes that share this version field. Set only for Talos and Kubernetes. */
   readonly nodes?: readonly NodeSpec[];
-  /** The key of its version, after classes are merged. The file may lack its end. */
+  /** The path of the version field after classes are merged. Its last keys may be absent from the file. */
   readonly path: readonly string[];
   readonly file: string | undefined;
-  /** Several during an upgrade, and none if that is unknown. */
+  /** The running versions: several during an upgrade, and none if unknown. */
   readonly running: readonly string[];
-  /** What a first install takes if the file has no version. */
+  /** The version for a first install if the file sets none. */
   readonly fallback?: string | undefined;
   readonly feed: Feed | undefined;
   readonly releases: readonly Release[];
-  /** Why a new version in the file would not upgrade it. */
+  /** The reason why editing the version in the file would not upgrade the component. */
   readonly unwritable?: string | undefined;
 }
 

@@ -14,7 +14,7 @@ export type Feed =
 
 export interface Release {
   readonly version: string;
-  /** The Kubernetes versions that it accepts, as a semver range. */
+  /** The supported Kubernetes versions, as a semver range. */
   readonly kubeVersion?: string | undefined;
 }
 
@@ -29,7 +29,7 @@ export const releaseList: z.ZodType<readonly Release[]> = z.array(
   z.object({ version: z.string(), kubeVersion: z.string().optional() }),
 );
 
-/** Names the feed for people and for the cache. It has no login. */
+/** The feed's display name and cache key, without credentials. */
 export function feedName(feed: Feed): string {
   if (feed.kind === 'registry') return feed.image;
   if (feed.kind === 'github') return `github.com/${feed.repository}`;
@@ -77,7 +77,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
   return pages.flat().map((version) => ({ version }));
 }
 
-/** A login in the URL goes to that origin only, and into no message. */
+/** Fetches a file below `base`. Credentials in the URL are sent only to that origin, and never appear in messages. */
 async function readBelow(fetch: Fetch, base: string, file: string): Promise<string> {
   const { origin, pathname, username, password } = new URL(base);
   const headers = {

@@ -1,4 +1,4 @@
-/** What is known about each component's releases, and since when: from its feed, else from the last answer, else from Ichor's own tables. */
+/** Gets each component's releases from its feed, falling back to the cache and then to Ichor's built-in tables. */
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
@@ -67,7 +67,7 @@ export async function withPublishedReleases(
     const [answer, failure] = [cache.get(source), failures.get(source)];
     const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
     const isLive = feeds.has(source) && failure === undefined;
-    // An update of Ichor may have brought newer knowledge than the cache has.
+    // After an Ichor update, the built-in tables may be newer than the cache.
     if (answer === undefined || (!isLive && answer.asOf < RELEASES_READ_ON && component.releases.length > 0))
       return { ...component, knowledge: { from: 'built-in', asOf: RELEASES_READ_ON, ...origin } };
     return {

@@ -1,6 +1,6 @@
 /**
- * Chooses each component's newest patch release, and its newest version that fits the others. A choice fits the others both as they are and as
- * they are chosen, so any subset can be written. Pure.
+ * Chooses each component's newest patch and newest compatible version. Each choice is compatible with both the current and the chosen versions
+ * of the other components, so any subset can be written. Pure.
  */
 import satisfies from 'semver/functions/satisfies.js';
 import validRange from 'semver/ranges/valid.js';
@@ -12,7 +12,7 @@ import { FLUX_OLDEST_KUBERNETES, OLDER_FLUX } from '../../spec/gitops.ts';
 import type { Component } from './components.ts';
 import type { Release } from './feeds.ts';
 
-/** No version here is older than that of the file or of the cluster. All are undefined if no release is known. */
+/** These versions are never older than the configured or running version. All are undefined if no release is known. */
 export interface Update {
   readonly patch: string | undefined;
   readonly compatible: string | undefined;
@@ -78,7 +78,7 @@ function obstacleFor(component: Component, all: readonly Component[]): Obstacle 
       [...present, ...coming].map((version) => rangeObstacle(component.name, release, version)).find(Boolean);
   }
   return ({ version }) => {
-    if (tryParseVersion(version) === undefined) return 'it is no release';
+    if (tryParseVersion(version) === undefined) return 'it is not a release';
     const isPatch = seriesOf(version) === seriesOf(versionsOf(component).at(-1) ?? '');
     if (component.name === 'talos') return talosObstacle(version, isPatch ? [] : present);
     return isPatch ? undefined : all.map((other) => kubernetesObstacle(version, other)).find(Boolean);

@@ -1,4 +1,4 @@
-/** Reads the cluster file, and picks nodes of it. */
+/** Loads the cluster file and selects nodes from it. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { markAccepted } from '../../spec/accept.ts';
@@ -15,7 +15,7 @@ import { IchorError } from '../../base/errors.ts';
 
 type ReadFile = (path: string, named: string) => string | undefined;
 
-/** As the person named it; `cluster.yaml` or `cluster.yml` in the working directory when not named. */
+/** `file` is the path as the user typed it. It defaults to `cluster.yaml` or `cluster.yml` in the working directory. */
 export async function loadFile(
   host: Host,
   file: string = defaultFile(host.cwd),
@@ -45,7 +45,7 @@ export async function loadFile(
   return more.length === 0 ? loaded : { ...loaded, findings: [...loaded.findings, ...more] };
 }
 
-/** What the file may not read is not opened, and a file that reaches too far gives no cluster to act on. */
+/** Loads a file from Git without opening forbidden paths. Returns no cluster if the file breaks a confinement rule. */
 async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions): Promise<LoadResult> {
   const { confinementFindings, pathFinding } = await import('./confinement.ts');
   const refused: Finding[] = [];
@@ -62,7 +62,7 @@ async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions
   return { ...loaded, ...(refused.length === 0 && cluster && { cluster }), findings: [...refused, ...loaded.findings] };
 }
 
-/** What `images/` knows, above the lint of the file. Each part is loaded only where it can find something: disks bring CEL along. */
+/** Runs the checks from `images/`. Each module is imported only if it applies, since the disk checks pull in CEL. */
 async function imageFindings(cluster: Cluster): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   if (cluster.nodes.some(({ proxmox }) => proxmox?.diskBytes !== undefined)) {
@@ -90,7 +90,7 @@ export function selectNodes(cluster: Cluster, names: readonly string[] | undefin
   return cluster.nodes.filter((node) => found.includes(node));
 }
 
-/** The node with this name, or else the only one to which the file gives this address or DNS name. A VIP names no node. */
+/** Finds a node by name, or by an address or DNS name that only one node has. A VIP matches no node. */
 export function findNode({ nodes }: Cluster, word: string): NodeSpec | undefined {
   const named = nodes.find(({ name }) => name === word);
   if (named !== undefined) return named;

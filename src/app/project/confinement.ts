@@ -1,6 +1,6 @@
 /**
- * What a cluster file from Git may do on this computer: it runs no command, and reads nothing outside its checkout, unless a flag allows that.
- * `loadFile` hands out no cluster that breaks these rules. Paths are judged by their text: the checkout has no link that leads out of it.
+ * Restricts cluster files from Git: they may not run commands or read outside the checkout, unless a flag allows it. `loadFile` enforces this.
+ * Paths are checked lexically, which is safe because no symlink leaves the checkout.
  */
 import { isAbsolute, normalize, relative, sep } from 'node:path';
 import type { ChartSource } from '../../addons/recipe.ts';
@@ -15,12 +15,12 @@ import type { Cluster } from '../../spec/model.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
 import type { Confinement } from '../environment/host.ts';
 
-/** The watcher's own key. Its other secrets are not in the environment that such a file gets. */
+/** Variables that hold the watcher's age key. The watcher's other secrets are already removed from the environment. */
 const OWN_VARIABLES = /^SOPS_AGE_/i;
 
-/** Every way in which the file reaches further than it may. They cannot be accepted in the file. */
+/** Lists all confinement violations. The file's `accept` key cannot suppress them. */
 export function confinementFindings(limits: Confinement, cluster: Cluster): readonly Finding[] {
-  // Patches and the values of the CNI go to the cluster as they are: nothing in them is resolved.
+  // Skip patches and CNI values, since no references are resolved in them.
   const resolved = { ...cluster, network: {}, nodes: cluster.nodes.map((node) => ({ ...node, patches: [] })) };
   const found = [
     ...commandsOf(cluster).map((what) => execFinding(limits, what)),
@@ -35,7 +35,7 @@ export function confinementFindings(limits: Confinement, cluster: Cluster): read
   return [...new Map(found.map((finding) => [finding.message, finding])).values()];
 }
 
-/** For what is known only in a run: a chart that another repository names, a path with the installed version in it. */
+/** Throws for a violation found at run time, such as a chart from another repository or a path that contains the installed version. */
 export function refuseFinding(finding: Finding | undefined): void {
   if (finding !== undefined) throw new IchorError('refused', finding.message, { hint: finding.hint ?? '' });
 }
@@ -56,12 +56,12 @@ function outside(path: string): Finding {
   };
 }
 
-/** A manifest: a path, or an address that is fetched. */
+/** Checks a manifest's location. HTTP URLs are always allowed. */
 export function placeFinding(limits: Confinement, place: string): Finding | undefined {
   return /^https?:\/\//.test(place) ? undefined : pathFinding(limits, place);
 }
 
-/** Helm takes a name that begins with a dash for a flag, such as `--post-renderer`, and gives other schemes to its plugins. */
+/** Helm parses a name with a leading dash as a flag, such as `--post-renderer`, and passes unknown URL schemes to plugins. */
 export function chartFinding(
   limits: Confinement,
   { chart, release, repository }: Pick<ChartSource, 'chart' | 'release' | 'repository'>,
@@ -82,11 +82,11 @@ function repositoryFinding(limits: Confinement, { checkout, repo }: RepositoryWa
   if (repo === undefined || /^(?:(?:https?|ssh|git):\/\/|\w[\w.@-]*:(?!:|\/\/))/.test(repo)) return undefined;
   const helper = /^(?!file:)[^/]*?(?:::|:\/\/)/.exec(repo)?.[0];
   if (helper !== undefined) return execFinding(limits, `a Git helper for ${helper}`);
-  // Git would look for a relative one in the folder of the process, not in the checkout.
+  // Git would resolve a relative path against the process's working directory, not the checkout.
   return isAbsolute(repo) ? pathFinding(limits, repo) : outside(repo);
 }
 
-/** A folder in the checkout would be removed with it. */
+/** Rejects a backup folder inside the checkout, because checkouts are deleted. */
 function backupFinding(limits: Confinement, to: string | undefined): Finding | undefined {
   if (to === undefined || to.startsWith('s3://')) return undefined;
   if (isAbsolute(to)) return pathFinding(limits, to);
@@ -106,7 +106,7 @@ function commandsOf({ gates = [], nodes }: Cluster): readonly string[] {
   ];
 }
 
-/** Those that the loader does not read. */
+/** Referenced paths that the loader does not read. */
 function pathsOf({ secrets, keep, nodes, backup }: Cluster): readonly string[] {
   const authorities = nodes.flatMap(({ proxmox, power }) =>
     [proxmox?.api, ...Object.values(power ?? {})].map((part: unknown) => (isRecord(part) ? part['ca'] : undefined)),
@@ -114,7 +114,7 @@ function pathsOf({ secrets, keep, nodes, backup }: Cluster): readonly string[] {
   return [secrets, keep?.file, backup?.caFile, ...authorities].filter((path) => typeof path === 'string');
 }
 
-/** Anywhere in the model, as written or parsed already, so that a new key with a secret needs no line here. */
+/** Checks secret references, raw or parsed, anywhere in the model, so that new keys are covered automatically. */
 function referenceFindings(limits: Confinement, value: unknown, file: string): readonly (Finding | undefined)[] {
   if (typeof value !== 'object' || value === null) return [];
   const { kind, name, path, command }: Record<string, unknown> = { ...(parseSecretReference(value, file) ?? value) };

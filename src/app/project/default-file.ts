@@ -11,7 +11,7 @@ export function defaultFile(folder: string): string {
   return NAMES.find((name) => existsSync(resolve(folder, name))) ?? NAMES[0];
 }
 
-/** An edit of `cluster.yml` would be ignored without a word. */
+/** Reports that `cluster.yaml` shadows `cluster.yml`, whose edits would be silently ignored. */
 export function shadowedFileFindings(folder: string, file: string): readonly Finding[] {
   const [first, second] = NAMES;
   if (file !== first || !existsSync(resolve(folder, second))) return [];

@@ -1,4 +1,4 @@
-/** The features of a cluster with the secrets that they refer to: opened once a run, and checked before they are used. */
+/** Resolves and validates the secrets that a cluster's features refer to, once per run. */
 import { dirname, resolve } from 'node:path';
 import { wallClock } from '../../base/system.ts';
 import type { FeatureRemark } from '../../catalog/features/feature.ts';
@@ -21,7 +21,7 @@ export interface OpenedFeatures {
   readonly features: readonly ResolvedFeature[];
   /** Values that must not be shown. */
   readonly secrets: readonly string[];
-  /** Those of the values that change each time, or samples in their place. */
+  /** The values of short-lived secrets, or their samples if they were not fetched. */
   readonly ephemeral: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export async function openFeatures(
   cluster: Cluster,
   { fetchesEphemeral }: OpenFeaturesOptions,
 ): Promise<OpenedFeatures> {
-  // As relative as the references themselves: the loader has already put the folder of the cluster file before their paths.
+  // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
   const folder = resolve(host.cwd);
   const sources = createSystemSources({
     folder: dirname(resolve(host.cwd, cluster.file)),
@@ -89,7 +89,7 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
   );
 }
 
-/** Notices are for `check`. */
+/** Reports the features' reminders, except notices, which only `check` shows. */
 function remind(host: Host, cluster: Cluster): void {
   for (const { name, options } of cluster.features) {
     const lookup = findFeature(name);

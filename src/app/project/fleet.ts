@@ -1,4 +1,4 @@
-/** Several clusters: finds their files among arguments and in folders. */
+/** Finds the cluster files of a fleet, given file and folder arguments. */
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -10,11 +10,11 @@ import type { Host } from '../environment/host.ts';
 
 export interface FleetMember {
   readonly file: string;
-  /** The file's path where it is too broken to tell. */
+  /** The cluster's name, or the file's path if the name cannot be read. */
   readonly name: string;
 }
 
-/** In the order of `paths`, and within a folder by path. Names are unique, since locks, journals and consents go by them. */
+/** Returns clusters in the order of `paths`, sorted by path within a folder. Names must be unique, since they key locks, journals and consents. */
 export async function findFleet(host: Host, paths: readonly string[]): Promise<readonly FleetMember[]> {
   const named = paths.flatMap((path) =>
     isFolder(resolve(host.cwd, path)) ? someClusterFilesIn(host.cwd, path) : path,
@@ -36,10 +36,10 @@ async function memberOf(host: Host, file: string): Promise<FleetMember> {
   return { file, name: (loaded?.cluster ?? loaded?.understood)?.name ?? file };
 }
 
-/** A file counts by its first keys, so that one with a syntax error is reported and not skipped. */
+/** Recognises cluster files without parsing them, so that a file with a syntax error is reported instead of skipped. */
 const OF_ICHOR = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["']?\s*:/m;
 
-/** A file that another one extends is a base, unless it has a name and an endpoint of its own. */
+/** Lists a folder's cluster files. Skips base files that others extend, unless they have their own name and endpoint. */
 export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
   const found = yamlFilesIn(cwd, folder).flatMap((file) => {
     const text = readTextFile(resolve(cwd, file), file);

@@ -1,4 +1,4 @@
-/** Finds gate programs that a run could not start. Otherwise the first sign is an upgrade that waits for a gate until its deadline. */
+/** Finds gate programs that cannot be started. Without this check, an upgrade would wait for the gate until its deadline. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -10,7 +10,7 @@ import type { Host } from '../environment/host.ts';
 /** Where Node.js looks for a program when PATH is not set. */
 const DEFAULT_PATH = '/usr/bin:/bin';
 
-/** Looks where `gates.ts` starts them: a path in the directory of the cluster file, a bare name on the PATH. Nothing is run. */
+/** Resolves programs as `gates.ts` does: paths against the cluster file's folder, and bare names on the PATH. Runs nothing. */
 export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, cluster: Cluster): readonly Finding[] {
   const folder = dirname(resolve(cwd, cluster.file));
   const searched = (env['PATH'] ?? DEFAULT_PATH).split(delimiter).map((one) => resolve(folder, one));
@@ -26,7 +26,7 @@ export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, clu
   });
 }
 
-/** Quotes only the first word of a program: a whole command line in its place may hold a secret. */
+/** Quotes only the first word of `program`: the user may have written a whole command line that contains a secret. */
 function problemOf(
   program: string,
   folder: string,

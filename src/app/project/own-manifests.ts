@@ -18,7 +18,7 @@ export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): 
   return localManifests(cluster).flatMap(({ place, path }) => {
     const text = readTextFileIfThere(resolve(cwd, place), place);
     if (text === undefined || isSopsText(text)) return [];
-    // A cluster file of another Git revision may have had another text.
+    // Skip a manifest that differs from the loaded one, as when the cluster file comes from another Git revision.
     if (createHash('sha256').update(text).digest('hex') !== cluster.addonFiles?.[place]) return [];
     const problem = problemOf(text, place);
     return problem === undefined ? [] : markAccepted(cluster, [findingAt(cluster, problem, path)]);

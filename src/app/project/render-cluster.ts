@@ -1,4 +1,4 @@
-/** What `ichor render` does, for programs: images planned, features with their secrets resolved, the config of each node made. */
+/** The library equivalent of `ichor render`: plans images, resolves feature secrets and renders each node's config. */
 import { dirname, resolve } from 'node:path';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
@@ -12,11 +12,11 @@ export interface RenderClusterOptions {
   readonly bundle: SecretsBundle;
   /** Only these nodes, by name. Default: all. */
   readonly nodes?: readonly string[];
-  /** Gives the secret that a feature refers to. Default: opens environment, files, SOPS files and commands as the command line does. */
+  /** Resolves a feature's secret reference. The default supports environment variables, files, SOPS files and commands, like the CLI. */
   readonly resolveSecret?: (reference: SecretReference) => Promise<string>;
 }
 
-/** By the name of the node, in the order of the file. The configs hold the cluster's keys. */
+/** Returns the configs keyed by node name, in file order. They contain the cluster's keys. */
 export async function renderCluster(
   cluster: Cluster,
   { bundle, nodes, resolveSecret = systemSecrets(cluster) }: RenderClusterOptions,
@@ -33,7 +33,7 @@ export async function renderCluster(
 
 function systemSecrets(cluster: Cluster): (reference: SecretReference) => Promise<string> {
   const sources = createSystemSources({ folder: dirname(resolve(cluster.file)), env: process.env });
-  // Paths in references are as relative as that of the cluster file itself.
+  // Reference paths are relative to the working directory, like the cluster file's path.
   const resolver = createSecretResolver({ ...sources, folder: process.cwd() });
   return (reference) => resolver.resolve(reference);
 }

@@ -25,7 +25,7 @@ interface Secrets {
   readonly features: readonly ResolvedFeature[];
 }
 
-/** With secrets that are made up for the check: no real one is opened or needed. */
+/** Verifies all configs with sample secrets, so no real secret is needed. */
 export async function verifyCluster(host: Host, cluster: Cluster): Promise<readonly Finding[]> {
   const configs = new Map<string, EffectiveConfig>();
   const secrets = {
@@ -43,7 +43,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
         configs.set(node.name, rendered.effective);
         return verifyNode(input, rendered);
       } catch (reason) {
-        // Rendering stops at the first.
+        // Rendering stops at the first unknown key, so list all of them here.
         const unknown = node.patches.flatMap((patch) => unknownPatchKeys(patch, node));
         return unknown.length > 0 ? unknown : [refusal(reason, node.name)];
       }
@@ -55,7 +55,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
   ];
 }
 
-/** Where Talos' validation and a rule object to the same value, the rule has the better advice. */
+/** Merges findings. If Talos' validation and a lint rule flag the same value, keeps the rule's finding, which has better advice. */
 function joined(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
   const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
   const told = new Set(linted.map(keyOf));
@@ -78,7 +78,7 @@ export function verifyRendered(
   );
 }
 
-/** For commands that must be quick: one node of every kind is checked by Talos' rules, the others only for values that nobody filled in. */
+/** A faster check: fully validates one node of each kind, and checks the others only for unfilled placeholders. */
 export function verifySome(
   cluster: Cluster,
   rendered: ReadonlyMap<string, RenderedNode>,
@@ -139,7 +139,7 @@ function gathered(cluster: Cluster, found: readonly Finding[]): readonly Finding
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
     if (others.length === 0) return [first];
-    return [{ ...first, message: `${first.message} (and so on ${others.length} more: ${namesOf(others)})` }];
+    return [{ ...first, message: `${first.message} (also on ${others.length} more: ${namesOf(others)})` }];
   });
 }
 

@@ -1,4 +1,4 @@
-/** Sources of charts and manifests of add-ons: Helm, files and the web; in a simulation, files and stand-ins. */
+/** Provides add-on charts and manifests from Helm, files and the web. Simulations use files and stubs. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { changesCluster } from '../../addons/helm/port.ts';
@@ -87,12 +87,12 @@ export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions
 }
 
 /**
- * Nothing is fetched for simulated machines. What is on this computer is read: manifests, saved Secrets, a copy of the repository. Real Secrets
- * that are encrypted get sample values. `simulated` is the world file.
+ * Add-on sources for a simulation. Downloads nothing, but reads local manifests, saved Secrets and checkouts. Encrypted Secrets get sample
+ * values. `simulated` is the world file.
  */
 export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: string): AddonSources {
   const real = addonSources(host, cluster);
-  // Ichor's own file, which lies outside any checkout.
+  // Ichor writes the simulation's saved Secrets outside the checkout, so confinement does not apply to them.
   const { confinement: _, ...unconfined } = host;
   return {
     ...simulatedAddons,

@@ -1,4 +1,4 @@
-/** The checks and commands that the file declares under `gates:`, for the time before a node is taken away and after it is back. */
+/** Runs the checks and commands under `gates:`, before a node goes down and after it returns. */
 import { spawn } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { renderDuration } from '../../base/duration.ts';
@@ -12,10 +12,10 @@ import type { Host } from '../environment/host.ts';
 const HTTP_MS = 10_000;
 const COMMAND_MS = 10 * 60_000;
 const LONGEST_TEXT = 200;
-/** Of what a command prints, only the end is kept: some print megabytes. */
+/** Only the tail of a command's output is kept, since some commands print megabytes. */
 const KEPT_TEXT = 10_000;
 
-/** Undefined where there are none. */
+/** Returns undefined if the cluster has no gates. */
 export function declaredGates(
   host: Pick<Host, 'cwd' | 'env'>,
   cluster: Cluster,
@@ -67,13 +67,13 @@ function placeOf(
   return { folder: dirname(resolve(host.cwd, cluster.file)), env };
 }
 
-/** Any answer of the 200s will do, but not after a redirect, which may lead to a login page. A login and the query may be secret: they are sent, and not shown. */
+/** Passes on any 2xx status. Redirects fail, since they may lead to a login page. The URL's credentials and query are sent but never shown. */
 async function askServer(address: string, signal: AbortSignal): Promise<string | undefined> {
   const url = new URL(address);
   const shown = `${url.origin}${url.pathname}`;
   try {
     const login = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`;
-    // fetch() refuses an address with a login, and quotes it.
+    // fetch() rejects a URL with credentials, and quotes them in its error.
     [url.username, url.password] = ['', ''];
     const headers = login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
     const response = await fetch(url, {
@@ -96,7 +96,7 @@ interface Surroundings {
   readonly withinMs: number;
 }
 
-/** Exit code 0 lets the node go; what the program says last is the reason when not. */
+/** Resolves with undefined on exit code 0, otherwise with a failure message that includes the last line of output. */
 function runCommand(
   [program = '', ...args]: readonly string[],
   { folder, env, signal, withinMs }: Surroundings,
@@ -114,7 +114,7 @@ function runCommand(
       done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
     };
     child.on('error', (reason) => {
-      // What the program has started may hold them open.
+      // The program's child processes may keep the pipes open.
       child.stdout.destroy();
       child.stderr.destroy();
       if (late.aborted) fail(`did not end within ${renderDuration(withinMs)}`);

@@ -1,4 +1,7 @@
-/** Has the Image Factories ready before machines are sent to them: asks the person where something would become public, and says what to do elsewhere. */
+/**
+ * Submits schematics to Image Factories before machines pull from them. Asks before publishing private content, and explains how to submit
+ * from another computer.
+ */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
@@ -12,18 +15,18 @@ import type { Host } from '../environment/host.ts';
 export interface FactoryAccess {
   /** Undefined in a simulation without factories: its machines have every image. */
   readonly fetch: Fetch | undefined;
-  /** `--confirm`: hosts of public factories among other names. */
+  /** The `--confirm` values, which may include hosts of public factories. */
   readonly confirmed?: readonly string[] | undefined;
-  /** Asks a question for yes or no; absent where nobody answers. */
+  /** Asks a yes/no question. Absent in non-interactive use. */
   readonly ask?: ((question: string) => Promise<boolean>) | undefined;
   readonly isSimulated?: boolean;
-  /** Without a question; the output shows what would be asked. */
+  /** If true, prints the question instead of asking it. */
   readonly isRehearsal?: boolean;
-  /** The machines pull by themselves, and `--no-submit` is there. */
+  /** True during a run, in which machines pull the images themselves and `--no-submit` is available. */
   readonly isRun?: boolean;
 }
 
-/** For a run: looks at what its steps have machines pull, each image once. */
+/** Returns a function that prepares the images that a run's steps will pull, once per node. */
 export function createStepPreparation(
   host: Host,
   cluster: Cluster,
@@ -49,7 +52,7 @@ export async function provide(
     return host.say(
       'This simulation has no Image Factory: no schematic is submitted, and its machines have every image.',
     );
-  // A factory lives in real time, also a simulated one.
+  // Even a simulated factory runs in real time.
   const clock = wallClock;
   await provideImages(
     {
@@ -67,7 +70,7 @@ async function approve(user: Host, access: FactoryAccess, { host, lines }: Publi
   const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
   if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
   if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;
-  const hint = `To publish them, add --confirm publish:${host}. To keep them, take them out of the image, or name a factory of your own: \`image: {factory: URL}\`.`;
+  const hint = `To publish them, add --confirm publish:${host}. To keep them private, take them out of the image, or name a factory of your own: \`image: {factory: URL}\`.`;
   if (access.ask === undefined) throw new IchorError('refused', `no schematic was submitted: ${what}`, { hint });
   user.say(`${what.charAt(0).toUpperCase()}${what.slice(1)}`);
   if (!(await access.ask(`Submit them to ${host}?`)))
@@ -81,6 +84,6 @@ function elsewhere(file: string, nodes: readonly string[], factory: string): str
     `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`; or without Ichor there:`,
     ...texts.map((text) => `  here:  ${text}`),
     ...posts.map((text) => `  there: ${text}`),
-    'Then run this again with --no-submit. Machines without the internet take a factory or bundle of your own: `image: {factory: URL}` (docs/guide/netboot.md).',
+    'Then run this again with --no-submit. Machines without the internet need a factory or bundle of your own: `image: {factory: URL}` (docs/guide/netboot.md).',
   ].join('\n');
 }

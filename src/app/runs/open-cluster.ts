@@ -1,4 +1,4 @@
-/** A cluster for a program: all that the command line does with it, without a terminal. */
+/** The library API for a cluster: the CLI's operations, without a terminal. */
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { createDatabaseFile, type DatabaseFile } from '../../backup/database-file.ts';
@@ -26,7 +26,7 @@ export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal'
 export interface PlanOptions {
   /** Consents, as `--confirm` takes them. */
   readonly confirm?: readonly string[];
-  /** As `--prune`. */
+  /** Equivalent to `--prune`. */
   readonly prune?: boolean;
 }
 
@@ -35,29 +35,32 @@ export interface RunOptions extends PlanOptions, OperateRequest {
   readonly onEvent?: EventSink;
 }
 
-/** It holds no connection between calls, and needs no closing. */
+/** A handle to a cluster. It holds no connections between calls, so it needs no closing. */
 export interface OpenCluster {
   readonly spec: Cluster;
   /** Observes all machines, and checks the cluster's health. The plan is that of `operations.apply()`. */
   status(): ReturnType<Lifecycle['status']>;
-  /** As `--dry-run`. */
+  /** Equivalent to `--dry-run`. */
   plan(operation: Operation, options?: PlanOptions): Promise<Pick<Reading, 'plan' | 'note'>>;
-  /** Without `approve` the plan is approved. A refusal and a failure are results, with the exit code of the command. */
+  /**
+   * Runs the operation, approving the plan automatically unless `approve` is given. Refusals and failures are returned as results with the
+   * CLI's exit code.
+   */
   run(operation: Operation, options?: RunOptions): Promise<RunResult>;
-  /** As `ichor backup`. */
+  /** Equivalent to `ichor backup`. */
   backup(request?: Omit<BackupRequest, 'at'>): Promise<TakenBackup>;
   /** A backup or a snapshot on this computer, for `operations.restore` and `operations.recover`. */
   snapshot(path: string): DatabaseFile;
 }
 
-/** Rejects with an `IchorError` where the file has errors. */
+/** Rejects with an `IchorError` if the file has errors. */
 export async function openCluster(options: OpenOptions = {}): Promise<OpenCluster> {
   const { cwd = process.cwd(), file = defaultFile(cwd), env = process.env, say = () => {}, at } = options;
   const signal = options.signal ?? new AbortController().signal;
   const host: Host = { cwd, env, homeDir: env['HOME'] ?? homedir(), random: systemRandom, signal, say };
   const { cluster, findings } = await loadFile(host, file);
   refuseErrors(file, findings);
-  if (cluster === undefined) throw new IchorError('invalid-input', `${file} is no cluster file`);
+  if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
   const surroundings = chooseSurroundings(host, options.world);
   const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): ClusterTarget => ({
     cluster,

@@ -52,7 +52,7 @@ export async function operate(
   operation: Operation,
   request: OperateRequest,
 ): Promise<RunResult> {
-  // Consents and new secrets come from a person.
+  // Unattended runs get no consents and create no secrets: both need a person.
   const place = operation.isUnattended ? { ...given, confirmed: [], prunes: false } : given;
   const { cluster, surroundings, confirmed } = place;
   const { keep, ...secrets }: RunSecrets =
@@ -70,7 +70,7 @@ export async function operate(
     onPlan(plan, note, observation) {
       if (!isKept) refuseNewSecrets(cluster, plan);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
-        throw new IchorError('world-moved', 'a machine has come up in maintenance while Ichor looked', {
+        throw new IchorError('world-moved', 'a machine entered maintenance mode while Ichor was planning', {
           hint: 'Nothing was changed. Run the same command again.',
         });
       request.onPlan?.(plan, note, observation);
@@ -78,7 +78,7 @@ export async function operate(
     onNote: (text) => host.say(text),
     async prepare(steps, signal) {
       await provideImages?.(steps, signal);
-      // Before the first machine gets them, and not a moment earlier.
+      // Write new secrets as late as possible, just before the first machine receives them.
       if (!isKept) await keep?.();
       isKept = true;
     },
@@ -95,7 +95,7 @@ function bundleFor(host: Host, cluster: Cluster, { runsWithoutSecrets }: Operati
     : openBundle(host, cluster);
 }
 
-/** False also where the operation is refused: the run itself says why. */
+/** True if the plan would send a config. Returns false if the preview fails, since the run then reports the error. */
 async function plansConfigs(host: Host, session: SessionRequest, operation: Operation): Promise<boolean> {
   if (operation.sends !== 'configs-if-planned') return false;
   const previewed = await withLifecycle(host, { ...session, sink: undefined }, (lifecycle) =>
@@ -110,7 +110,7 @@ function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
   if (foreign === undefined) return;
   throw new IchorError(
     'refused',
-    `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} runs with keys already: new ones would not open it`,
+    `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} is already configured: new secrets would not give access to it`,
     {
       hint: 'Take the bundle from a backup, or from a control plane (`ichor secrets import`). If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
     },

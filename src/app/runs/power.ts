@@ -1,4 +1,4 @@
-/** Power control for a command: the real devices with the file's secrets, or those of a simulation with none of them. */
+/** Sets up power control: real devices with the file's secrets, or simulated devices with sample secrets. */
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { whyFile } from '../../base/file-trouble.ts';
@@ -18,13 +18,13 @@ import type { Surroundings } from '../environment/surroundings.ts';
 
 export interface PowerPlace {
   readonly cluster: Cluster;
-  /** Of the cluster's secrets: the boot server keeps its orders by it. */
+  /** The cluster id from the bundle. The boot server keys its orders by this id. */
   readonly clusterId: string;
   readonly surroundings: Surroundings;
   readonly machines: NodeMachines | undefined;
 }
 
-/** Nothing is opened or asked before a node is used. */
+/** Secrets and connections are opened lazily, when a node is first used. */
 export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerPlace): PowerOf {
   const { clock, dialer, simulated, store, ports } = surroundings;
   const standing = {

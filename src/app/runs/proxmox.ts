@@ -1,4 +1,4 @@
-/** The Proxmox clusters that a command may make virtual machines on: tokens, certificates and images put together. */
+/** Sets up access to the Proxmox clusters that host a cluster's VMs: tokens, certificates and images. */
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { whyFile } from '../../base/file-trouble.ts';
@@ -15,10 +15,10 @@ import type { Surroundings } from '../environment/surroundings.ts';
 import { imageOf, mediaImageOf } from '../../images/node-image.ts';
 import type { Host } from '../environment/host.ts';
 
-/** Where references to secrets and files lead. */
+/** The context for resolving secret references and file paths. */
 type Sources = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
-/** Undefined when the spec has no machine that Ichor makes. Nothing is opened or asked before a machine is looked at. */
+/** Returns undefined if Ichor manages no VM of the cluster. Connects lazily, on first use. */
 export function openMachines(host: Sources, cluster: Cluster, surroundings: Network): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
   const resolver = resolverOf(host, cluster);
@@ -39,7 +39,7 @@ export async function openProxmox(
 ): Promise<ProxmoxSession> {
   const { host: server, port } = api;
   if (ports?.proxmox) return ports.proxmox.connect({ host: server, port, trust: { kind: 'system' } }, SAMPLE_TOKEN);
-  // Nothing real goes to a simulated server, and it cannot show the real one's certificate.
+  // A simulated server gets a sample token, and has its own certificate.
   const [trust, token] =
     simulated === undefined
       ? await Promise.all([trustOf(host, api), tokenOf(resolver, api)])
@@ -49,7 +49,7 @@ export async function openProxmox(
 
 const SAMPLE_TOKEN = 'ichor@pve!rehearsal=00000000-0000-4000-8000-000000000000';
 
-/** The ISO that it boots first, and what is in the image that it runs then. */
+/** The VM's boot media, and whether its installed image includes the guest agent. */
 export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   const { schematic, extensions } = imageOf(cluster, node);
   const isKnown = schematic !== undefined && node.image.installer === undefined;
@@ -66,7 +66,7 @@ export function resolverOf(host: Sources, cluster: Pick<Cluster, 'file'>): Secre
     env: host.env,
     signal: host.signal,
   });
-  // As relative as the references themselves: the loader has already put the folder of the cluster file before their paths.
+  // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
   return createSecretResolver({ ...sources, folder: resolve(host.cwd) });
 }
 
@@ -75,11 +75,11 @@ async function tokenOf(resolver: SecretResolver, { token, tokenId }: ProxmoxApi)
   const secret = (await resolver.resolve(token)).trim();
   const whole = tokenId === undefined ? secret : `${tokenId}=${secret}`;
   if (/^[^\s!=]+@[^\s!=]+![\w.-]+=[^\s=]+$/.test(whole)) return whole;
-  throw new IchorError('secret-unavailable', `the secret ${describeReference(token)} is no API token of Proxmox`, {
+  throw new IchorError('secret-unavailable', `the secret ${describeReference(token)} is not a Proxmox API token`, {
     hint:
       tokenId === undefined
-        ? 'Expected is USER@REALM!NAME=SECRET; or write USER@REALM!NAME as `proxmox.tokenId`, and keep the secret alone.'
-        : 'Beside `proxmox.tokenId` only the token’s secret is expected, as Proxmox showed it once.',
+        ? 'Use the form USER@REALM!NAME=SECRET. Or put USER@REALM!NAME in `proxmox.tokenId`, and only the secret in `proxmox.token`.'
+        : 'With `proxmox.tokenId` set, `proxmox.token` must hold only the secret that Proxmox showed when it created the token.',
   });
 }
 

@@ -41,19 +41,19 @@ const PARALLEL = 32;
 
 export interface SessionRequest {
   readonly cluster: Cluster;
-  /** While a bundle is still growing, machines get nothing until it is complete. */
+  /** A `GrowingBundle` is still being generated. No config is sent until it is complete. */
   readonly bundle: SecretsBundle | GrowingBundle;
-  /** The bundle was made for this run and nothing is sent anywhere: no other secret is opened either. */
+  /** True if the bundle is temporary and nothing is sent. No other secret is opened then. */
   readonly isThrowaway?: boolean;
   /**
-   * `samples`: none is sent or compared, so the secrets in them are not opened and may be missing. `checked`: one that its node would refuse is an
-   * error. `sent`: short-lived secrets are fetched too. Default: `compared`.
+   * How configs are used. `samples`: rendered with sample secrets only. `compared` (default): rendered with real secrets. `checked`: also
+   * validated. `sent`: short-lived secrets are fetched too.
    */
   readonly configs?: 'samples' | 'compared' | 'checked' | 'sent';
-  /** Gets the findings of that check first. */
+  /** Receives the config validation's findings before any error is thrown. */
   readonly onFindings?: (findings: readonly Finding[]) => void;
   readonly surroundings: Surroundings;
-  /** As the user would repeat it: `ichor apply`. */
+  /** The command that the user would rerun, such as `ichor apply`. */
   readonly command: string;
   readonly at?: readonly At[] | undefined;
   readonly confirmed?: readonly string[] | undefined;
@@ -62,7 +62,7 @@ export interface SessionRequest {
   /** Replaces each node's `rebootMode` in the calls of this run. */
   readonly rebootMode?: RebootMode | undefined;
   readonly sink?: EventSink | undefined;
-  /** False: its events are not written to the journal, which a service that looks all day would fill. */
+  /** Set to false to keep events out of the journal, which a polling service would fill. */
   readonly isJournaled?: boolean;
   readonly rotation?: PreparedRotation;
 }
@@ -122,7 +122,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     confirmed: request.confirmed ?? [],
     rebootMode: request.rebootMode,
     prunes: request.prunes === true,
-    // A shared store keeps few runs, and people's looks would push them out.
+    // A shared store keeps few runs, and read-only commands would evict them.
     isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
@@ -168,7 +168,7 @@ async function configsOf(
   if ('draft' in bundle) await searchMeanwhile(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
   const configs = renderAll(cluster, secrets);
-  // Every machine judges its own config once more before it gets it.
+  // A partial check is enough, since each machine validates its own config before applying it.
   if (request.configs === 'checked' || request.configs === 'sent') {
     const findings = [...verifySome(cluster, configs, secrets), ...manifestFindings(host, cluster)];
     request.onFindings?.(findings);
@@ -187,11 +187,11 @@ async function configsOf(
 }
 
 /**
- * Searches for the machines of a new cluster while its keys are made on another thread. It waits for the end of the search: while configs
- * are made, answers of machines could not be handled.
+ * Scans for a new cluster's machines while another thread generates its keys. Waits for the scan, because rendering configs would block the
+ * handling of replies.
  */
 async function searchMeanwhile(reach: Reach, signal: AbortSignal): Promise<void> {
-  // As many calls as there are machines listen to it: Node's warning about a leak would be wrong.
+  // Each machine's call adds a listener, so disable Node's leak warning.
   setMaxListeners(0, signal);
   await reach.searchAhead(signal);
 }
@@ -202,7 +202,7 @@ interface ConfigParts {
   readonly ephemeral: readonly string[];
 }
 
-/** For comparing and sending. */
+/** Converts rendered configs into the form that the lifecycle compares and sends. */
 export function wantedConfigs(
   rendered: ReadonlyMap<string, RenderedNode>,
   { cluster, secrets, ephemeral }: ConfigParts,

@@ -1,4 +1,4 @@
-/** The steps of a network boot in words. */
+/** Display texts for the steps of a network boot. */
 import type { BootStep, Timeline } from '../../netboot/boot/timeline.ts';
 
 export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {

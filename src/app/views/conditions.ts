@@ -3,7 +3,7 @@ import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause } from '../../health/diagnose.ts';
 
-/** A title says what should be true, and would contradict the message of a failure. The line has its subject instead. */
+/** Neutral labels for conditions. A title states the healthy case, so it would contradict a failure message. */
 const SUBJECTS: Readonly<Record<string, string>> = {
   'talos-api': 'Talos API',
   'etcd-healthy': 'etcd',
@@ -36,17 +36,17 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   'image-content': 'extensions',
 };
 
-/** These fail on a node whose own diagnosis says why. */
+/** Conditions that are only symptoms if the node's diagnostics explain the failure. */
 const SYMPTOMS: ReadonlySet<string> = new Set(['etcd-healthy', 'kubelet-healthy', 'boot-finished', 'static-pods']);
 
 export interface SortedConditions {
   readonly wrong: readonly Condition[];
-  /** They fail as a result of those. */
+  /** Conditions that fail as a consequence of a diagnosed problem. */
   readonly symptoms: readonly Condition[];
-  /** How many cannot be checked until that is fixed. */
+  /** The number of conditions that cannot be checked until the failures are fixed. */
   readonly unasked: number;
   readonly passed: number;
-  /** Some have passed only on the nodes that answer. */
+  /** True if some conditions were checked only on the reachable nodes. */
   readonly isPartly: boolean;
 }
 
@@ -55,7 +55,7 @@ export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
   return causes.filter(({ rule }) => rule !== 'check-fails' && rule !== 'check-waits');
 }
 
-/** Leaves out the checks whose failure one of the causes states. */
+/** Groups conditions for display, omitting failures that a cause already reports. */
 export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
   const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
@@ -77,12 +77,12 @@ export function conditionText(condition: Condition): string {
   return [subjectOf(condition), condition.message].filter((part) => part !== '').join(': ');
 }
 
-/** A condition that does not apply to this cluster is right, too. */
+/** True if the condition passed or does not apply. */
 export function isRight({ state }: Condition): boolean {
   return state === 'succeeded' || state === 'skipped';
 }
 
-/** Those that lines of its evidence begin with. */
+/** The node names that prefix the condition's evidence lines. */
 function nodesOf({ evidence }: Condition): readonly string[] {
   return evidence.flatMap((line) => /^([^\s:]+): /.exec(line)?.[1] ?? []);
 }
@@ -93,7 +93,7 @@ export function subjectOf({ name, title }: Condition): string {
 
 function symptomsIn(conditions: readonly Condition[]): readonly Condition[] {
   const diagnosis = conditions.find(({ name, state }) => name === 'no-diagnostics' && state === 'failed');
-  // `cp-1, cp-2: etcd has no majority`
+  // The message starts with the affected nodes: `cp-1, cp-2: …`.
   const explained = new Set(diagnosis?.hint === undefined ? [] : diagnosis.message.split(': ')[0]?.split(', '));
   return conditions.filter(
     (one) =>

@@ -16,8 +16,8 @@ export interface ConfigLine {
 }
 
 /**
- * No secret is opened for it: it is rendered with made-up ones. Those are hidden, and so is every value that a plan would hide, since a patch may have a
- * password in the clear.
+ * Renders the config with sample secrets and redacts them. Also redacts every value that a plan would hide, since a patch may contain a
+ * plaintext password.
  */
 export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec): Promise<readonly ConfigLine[]> {
   const secrets = { bundle: await throwawayBundle(host, node.talos), features: samplesFor(cluster) };
@@ -53,7 +53,7 @@ function withoutSecrets(config: string, isMadeUp: (text: string) => boolean): st
   return texts.join('---\n');
 }
 
-/** A document that Ichor does not know is carried as it was written, and a comment may name a password. */
+/** Unknown documents are passed through verbatim, and their comments may contain passwords. */
 function dropComments(node: { comment?: string | null; commentBefore?: string | null }): void {
   Object.assign(node, { comment: null, commentBefore: null });
 }

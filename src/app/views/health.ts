@@ -1,4 +1,4 @@
-/** The state of a cluster in words, the same for the terminal and the web view: one word for the whole, a row a node, a line a cause. */
+/** Summarises cluster health for the terminal and the web view: an overall status and one row per node. */
 import { counted } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
@@ -11,7 +11,7 @@ export type Tone = 'good' | 'warning' | 'bad';
 
 export interface HealthScene {
   readonly cluster: Cluster;
-  /** Of all nodes, also where only some are shown. */
+  /** Covers all nodes, even if only some are shown. */
   readonly observation: Observation;
   readonly conditions: readonly Condition[];
   readonly causes: readonly Cause[];
@@ -85,7 +85,7 @@ function isReady({ reached, facts }: NodeObservation): boolean {
   return reached.kind === 'secure' && valueOf(facts.kubernetesNode)?.ready === true;
 }
 
-/** The column STATE of a node that does not answer, by the rule that says why. */
+/** The STATE column of an unreachable node, keyed by the rule that diagnosed it. */
 const STATES: Readonly<Record<string, string>> = { 'powered-off': 'powered off', 'vm-missing': 'no VM' };
 
 function stateOf({ causes }: HealthScene, { node, reached, facts }: NodeObservation): Pick<NodeRow, 'state' | 'tone'> {

@@ -1,7 +1,4 @@
-/**
- * Nodes that run another image than the spec wants, as data: the differences that `ichor image diff` shows for each, and the steps for
- * them.
- */
+/** Lists the differences between running and desired node images, as `ichor image diff` shows them. */
 import type { DriftReason } from '../../images/drift.ts';
 import { imageOf, wantedImage } from '../../images/node-image.ts';
 import { nodeImageDrift } from '../../lifecycle/config/index.ts';
@@ -14,7 +11,7 @@ export interface ImageDifference {
   readonly text: readonly string[];
 }
 
-/** Nodes of which it is known; those that could not be read are spoken of elsewhere. */
+/** Skips nodes whose image could not be read. They are reported separately. */
 export function imageDifferences(
   cluster: Cluster,
   nodes: readonly NodeSpec[],

@@ -1,4 +1,4 @@
-/** What a plan does to the cluster: its headline, and a line for all nodes that have the same outcome. */
+/** Summarises a plan as a headline, plus one row per group of nodes with the same outcome. */
 import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
@@ -21,19 +21,19 @@ import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 type Change = NonNullable<Outcome['change']>;
 
 export interface OutcomeRow {
-  /** Absent where nothing changes, and in a row that continues the one above. */
+  /** Absent if nothing changes, or if the row continues the previous one. */
   readonly change?: Change;
   /** Empty in a row that continues the one above. */
   readonly names: string;
   readonly text: string;
   readonly note?: string | undefined;
-  /** It only says that rows were left out. */
+  /** True for the row that reports omitted rows. */
   readonly isAside?: true;
 }
 
-/** A node with several outcomes has the mark of the first of these. */
+/** Change kinds in priority order. A node with several kinds is marked with the first. */
 const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
-/** With more lines than these, facts about single nodes are left to `--verbose`. */
+/** Above this many rows, per-node details appear only with `--verbose`. */
 const MOST_DETAILED_ROWS = 8;
 const MOST_SETTINGS = 14;
 
@@ -47,7 +47,7 @@ export function goalOf(scene: PlanScene): string {
     if (goal === undefined) return [];
     return { text: removed.has(step.node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node: step.node };
   });
-  // Those that come with a goal of their own, such as the extensions of an image, are part of that goal.
+  // Do not count settings that a goal already covers, such as an image's extensions.
   const outcomes = plan.steps.map(outcomeOf);
   const covered = new Set(outcomes.flatMap(({ goal, settings: own = [] }) => (goal === undefined ? [] : own)));
   const settings = new Set(outcomes.flatMap(({ settings: own = [] }) => own).filter((text) => !covered.has(text)));
@@ -77,7 +77,7 @@ function nodeRows(scene: PlanScene, hasDetails: boolean): readonly OutcomeRow[] 
     const role = cluster.nodes.find(({ name }) => name === node)?.role;
     const hasTurn = steps.some((step) => takesTurns(step, observation));
     const atOnce = role === 'worker' ? Math.max(1, cluster.limits.maxUnavailable) : 1;
-    // Control planes and workers have their turns apart.
+    // Control planes and workers are rolled separately.
     return { node, ...fateOf(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
   });
   return [...groupBy(fates, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
@@ -96,7 +96,7 @@ function clusterRows(scene: PlanScene): readonly OutcomeRow[] {
     .map(({ change, text }) => ({ change, names: 'cluster', text }));
 }
 
-/** A plan that changes nothing says what it waits for. */
+/** Rows for a plan that only waits. */
 function waitRows(scene: PlanScene): readonly OutcomeRow[] {
   const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
@@ -114,7 +114,7 @@ function isOfCluster(step: Step): boolean {
   return step.node === undefined || outcomeOf(step).isOfCluster === true;
 }
 
-/** Steps that say the same, such as those for the parts of a control plane, are listed once. */
+/** Merges the steps' outcomes. Identical texts, as for control plane components, appear once. */
 function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change: Change; readonly text: string } {
   const outcomes = steps.map(outcomeOf);
   const texts = outcomes.map(
@@ -186,7 +186,7 @@ export function effectOf({ effect }: ConfigDifference): string | undefined {
   return notes[effect?.kind ?? ''];
 }
 
-/** Findings that contradict "every node matches the file", and those that leave it open. */
+/** Rules that contradict "every node matches the file". `NOT_OBSERVED` lists the rules that make it uncertain. */
 const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'not-in-effect',
   'image-content',
@@ -204,7 +204,7 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
 ]);
 const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread', 'addon-not-compared']);
 
-/** An empty plan is praise only when every node was observed and none was left out. */
+/** The message for an empty plan. It claims a full match only if every node was observed and none was excluded. */
 export function nothingText({ plan, isPartial }: PlanScene): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');

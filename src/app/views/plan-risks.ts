@@ -1,4 +1,4 @@
-/** What a plan can cost: erased data, what cannot be undone, what is unavailable, and the consents and gates that guard it. */
+/** Summarises a plan's risks: erased data, irreversible changes and downtime, with the consents and gates that guard them. */
 import { roughDuration } from '../../base/duration.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -23,10 +23,10 @@ import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
-/** More words of `--confirm` than these are shown as a pattern; the refusal lists all. */
+/** Above this many `--confirm` values, a pattern is shown instead. The refusal still lists them all. */
 const MOST_WORDS = 3;
 
-/** These findings are part of the plan's own text, if it has steps. */
+/** True for findings that a non-empty plan shows in its own summary. */
 export function isRisk({ rule }: Finding): boolean {
   return IRREVERSIBLE_RULES.has(rule) || rule === OUTAGE_RULE;
 }
@@ -93,7 +93,7 @@ function erasedRows(scene: PlanScene): readonly RiskRow[] {
   });
 }
 
-/** Not those that have the same word and another loss, such as that of the only voter. */
+/** The step's erase consents. Excludes consents with the same `--confirm` value but a different loss, such as losing the only voter. */
 function erasuresOf({ plan: { consents = [] } }: PlanScene, step: Step): readonly PlannedConsent[] {
   const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
   const subjects = [confirm].flat();
@@ -127,7 +127,7 @@ function flagOf(consents: readonly PlannedConsent[]): string {
   return `--confirm ${(words.length <= MOST_WORDS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
 }
 
-/** An optional consent that is missing is named beside the change that it holds back, and one that is given shows as a step. */
+/** Omits optional consents: a missing one appears beside the change it blocks, and a given one appears as a step. */
 function consentRows(scene: PlanScene, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = scene;
   const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...furtherErasures(scene)]);
@@ -188,7 +188,7 @@ function unavailable(scene: PlanScene): readonly string[] {
   return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
 }
 
-/** Undefined where the plan leaves it open. */
+/** Describes the plan's effect on the Kubernetes API. Undefined if there is nothing certain to say. */
 function apiText(
   { plan, cluster, observation }: PlanScene,
   down: readonly Step[],
@@ -215,7 +215,7 @@ function apiText(
   return isRoutine && hasSpare && !hasGaps ? 'The Kubernetes API stays available' : undefined;
 }
 
-/** They run on this computer, so whoever approves the plan approves them. */
+/** Lists the gates, because approving the plan lets their commands run on this computer. */
 function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly RiskRow[] {
   if (!plan.steps.some((step) => isDisruption(step, observation) || step.kind === checkGates.kind)) return [];
   const isSkipped = skippedGates(confirmed);
@@ -227,7 +227,7 @@ function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanSce
   );
 }
 
-/** A login or query of a URL, and the value of an argument such as `--token=`, may be secret. */
+/** Describes a gate, hiding URL credentials, queries and the values of arguments such as `--token=`. */
 function gateTexts(gate: Gate): readonly string[] {
   const command = (words: readonly string[]): string =>
     words.map((word) => shellWord(shownArgument(word.replace(/(?<=:\/\/)[^/\s]*@/, '')))).join(' ');

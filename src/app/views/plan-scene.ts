@@ -1,4 +1,4 @@
-/** What the parts of a plan's description are made from. */
+/** Shared input and helpers for describing a plan. */
 import { renderDuration } from '../../base/duration.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
@@ -9,19 +9,19 @@ import type { Cluster } from '../../spec/model.ts';
 export interface PlanScene {
   readonly plan: Plan;
   readonly cluster: Cluster;
-  /** The one that the plan was made from. */
+  /** The observation that the plan is based on. */
   readonly observation: Observation;
   /** The consents that are given. */
   readonly confirmed?: ReadonlySet<string>;
-  /** The headline, where the operation has its own. */
+  /** The operation's headline, which overrides the derived one. */
   readonly goal?: string | undefined;
-  /** The operation's own sentence. */
+  /** An explanatory note from the operation. */
   readonly note?: string | undefined;
-  /** Every step, with what it waits for and why. */
+  /** If true, shows every step with its dependencies and reasons. */
   readonly isVerbose?: boolean | undefined;
-  /** `--node` has left some out. */
+  /** True if `--node` excluded some nodes. */
   readonly isPartial?: boolean;
-  /** Of the cluster file; they are counted, not shown. */
+  /** The number of warnings in the cluster file. */
   readonly warnings?: number;
 }
 
@@ -31,7 +31,7 @@ export function namesIn({ cluster }: Pick<PlanScene, 'cluster'>, nodes: readonly
   return nodeNames(names, names.every((name) => listed.has(name)) ? listed.size : undefined);
 }
 
-/** Each text once, with the names of all nodes that have it in place of `NODES`. */
+/** Deduplicates the texts, and replaces `NODES` with the names of the nodes that share each text. */
 export function withNodes(
   scene: PlanScene,
   texts: readonly { readonly text: string; readonly node?: string | undefined }[],

@@ -5,7 +5,7 @@ import type { NodeObservation } from '../../observe/facts/observation.ts';
 
 /** Steps that belong to no single node are shown under this name. */
 export const CLUSTER_ROW = 'cluster';
-/** The engine reports it for each call that a node has taken. */
+/** The progress message that the engine emits when a node accepts a call. */
 export const ACCEPTED = 'accepted';
 
 export interface StepProgress {
@@ -14,24 +14,24 @@ export interface StepProgress {
   readonly text: string;
   /** Absent for a step that no plan has announced. */
   readonly step?: Step | undefined;
-  /** Epoch times of its first and its latest event. */
+  /** Epoch times of the step's first and latest events. */
   readonly since?: number | undefined;
   readonly until?: number;
 }
 
 export interface Progress {
-  /** By id, in the order of the plan. */
+  /** Keyed by step id, in plan order. */
   readonly steps: ReadonlyMap<string, StepProgress>;
   readonly stepsDone: number;
   readonly stepsAll: number;
   readonly startedAt: number | undefined;
-  /** When the first step began: the time at a question does not count. */
+  /** The start time of the first step, which excludes time spent at a prompt. */
   readonly beganAt: number | undefined;
-  /** From `beganAt` to the expected end. */
+  /** The expected duration, measured from `beganAt`. */
   readonly estimateMs: number;
-  /** Conditions that were not met at some time, as they are now. */
+  /** The current state of every condition that was unmet at some point. */
   readonly troubles: ReadonlyMap<string, Condition>;
-  /** All nodes, unless a step has run since they were observed. */
+  /** The last complete observation. Cleared when a step runs. */
   readonly nodes: readonly NodeObservation[] | undefined;
   readonly isOver: boolean;
 }
@@ -88,7 +88,7 @@ function isTrouble({ state }: Condition): boolean {
   return state === 'failed' || state === 'waiting';
 }
 
-/** Many messages begin with the name that their row or line has already. */
+/** Strips a leading node name, which the row already shows. */
 export function withoutPrefix(text: string, node: string | undefined): string {
   return node !== undefined && text.startsWith(`${node}: `) ? text.slice(node.length + 2) : text;
 }
@@ -105,7 +105,7 @@ function withStep(progress: Progress, event: RunEvent, state: StepProgress['stat
   };
 }
 
-/** A later round plans what is left: steps that are done stay counted, and the clocks of their nodes run on. */
+/** Applies a new plan. After replanning, completed steps stay counted and start times are kept. */
 function withPlan(progress: Progress, plan: Plan, time: number): Progress {
   const steps = new Map([...progress.steps].filter(([, { state }]) => state === 'done'));
   for (const step of plan.steps) {

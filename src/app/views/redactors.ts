@@ -1,4 +1,4 @@
-/** Takes the secrets of a cluster, those of its bundle and of its features, out of text that its machines have written. */
+/** Redacts a cluster's bundle and feature secrets from machine output. */
 import { monotonic, type Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { openFeatures } from '../project/features.ts';
@@ -8,7 +8,7 @@ type Redact = (text: string) => string;
 
 const OPEN_AGAIN_MS = 30_000;
 
-/** The secrets of each opened cluster are opened once. Where that fails, the function rejects for a while and then tries again. */
+/** Caches one redactor per opened cluster. A failure is cached for `OPEN_AGAIN_MS`, then retried. */
 export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redact> {
   const known = new WeakMap<Opened, { readonly redact: Promise<Redact>; until: number }>();
   return (opened) => {
@@ -22,7 +22,7 @@ export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redac
 }
 
 async function openRedactor({ host, cluster, bundle, surroundings }: Opened): Promise<Redact> {
-  // Simulated machines get no real secret of a feature.
+  // Simulated machines never receive real feature secrets.
   const { secrets } =
     surroundings.simulated === undefined
       ? await openFeatures({ ...host, say() {} }, cluster, { fetchesEphemeral: false })

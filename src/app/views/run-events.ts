@@ -1,4 +1,4 @@
-/** The events of a run in words. */
+/** Formats run events as text. */
 import { renderDuration } from '../../base/duration.ts';
 import type { Condition } from '../../health/condition.ts';
 import { kindOf, withoutNodeName, type RunEvent } from '../../lifecycle/core/index.ts';
@@ -6,7 +6,7 @@ import { conditionText } from './conditions.ts';
 import { sizeOf } from './plan-scene.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
 
-/** Whether it is news to a person. `progress` includes the event. */
+/** True if the event is worth showing to the user. `progress` must already include the event. */
 export function isChange(event: RunEvent, { steps }: Progress): boolean {
   switch (event.kind) {
     case 'step-started': {
@@ -55,7 +55,7 @@ function renderWait(ms: number, expectedMs: number): string {
   return `${renderDuration(Math.max(0, ms))}${expectedMs < 1000 ? '' : ` of about ${renderDuration(expectedMs)}`}`;
 }
 
-/** A run waits for a condition that can still come true; it has failed only when the run ends without it. */
+/** Shows a temporary failure as "not yet", since the run is still waiting for the condition. */
 function conditionWord({ state, isLasting: isForGood }: Condition): string {
   if (state === 'succeeded') return 'OK';
   return state === 'failed' && isForGood !== true ? 'not yet' : state;

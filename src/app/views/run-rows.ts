@@ -1,4 +1,4 @@
-/** A run as a row for each node, also for those that wait: what it does, and since when. */
+/** Builds the progress board: one row per node, with its activity and elapsed time. */
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { outcomeOf } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
@@ -8,11 +8,11 @@ export interface BoardRow {
   readonly names: readonly string[];
   readonly state: StepProgress['state'];
   readonly text: string;
-  /** From the first step of the node on, through all its steps and waits. */
+  /** Time since the node's first step, including waits. */
   readonly ms?: number | undefined;
 }
 
-/** What matters most comes first. */
+/** Sort order of step states, most important first. */
 export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, done: 4 } as const;
 
 export function boardRows(progress: Progress, now: number): readonly BoardRow[] {
@@ -31,7 +31,7 @@ export function boardRows(progress: Progress, now: number): readonly BoardRow[] 
     : [...rows, { names: ['health'], state: 'working', text: `waiting for ${conditionText(unmet)}` }];
 }
 
-/** Rows that say the same but for the node's name become one, with the longest of their clocks. */
+/** Merges rows that differ only in the node name, keeping the longest elapsed time. */
 export function alike(rows: readonly BoardRow[]): readonly BoardRow[] {
   const general = ({ names: [name = ''], text }: BoardRow): string =>
     text
@@ -53,7 +53,7 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
     (left, right) => RANKS[left.state] - RANKS[right.state] || (right.until ?? 0) - (left.until ?? 0),
   );
   if (current === undefined || current.state === 'done') {
-    // The evidence of its last step may be out of date by now: a Node that waited for its CNI.
+    // List the actions instead of the last step's evidence, which may be stale (for example, "waits for its CNI").
     const did = new Set(steps.flatMap(({ step }) => (step === undefined ? [] : outcomeOf(step).does)));
     return { state: 'done', text: did.size === 0 ? 'done' : `done: ${[...did].join(', ')}` };
   }

@@ -1,4 +1,4 @@
-/** Finds the run that changes a cluster now, and the nodes that it has taken away: by the cluster's Lease, its cordons, and the journal. */
+/** Detects a run in progress and the nodes that it has taken down, from the cluster's Lease, cordons and journal. */
 import { fieldsOf } from '../../base/record.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Condition } from '../../health/condition.ts';
@@ -11,10 +11,13 @@ import { bindEvent } from '../../lifecycle/subjects.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Journal } from '../../store/journal.ts';
 
-/** A step that waits says so every ten seconds, and the wait for health at the end takes up to ten minutes without a word. */
+/**
+ * A run counts as dead after this much silence. A waiting step reports every ten seconds, but the final health wait can be silent for ten
+ * minutes.
+ */
 const STEP_SILENCE_MS = 2 * 60_000;
 const END_SILENCE_MS = 11 * 60_000;
-/** So long after its last step, the run no longer explains that a node is away. */
+/** Grace period after a node's last step, during which its outage is still attributed to the run. */
 const SETTLE_MS = 5 * 60_000;
 /** While the only API server reboots, its Lease cannot be read. An upgrade of that node ends within this time. */
 const UNREAD_LEASE_MS = 20 * 60_000;
@@ -33,7 +36,7 @@ export class RunFinder {
   #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
   readonly #signs = new Map<string, { readonly time: number; readonly at: number }>();
   #last: ActiveRun | undefined;
-  /** Runs of the journal that need no further reading. */
+  /** Ids of journaled runs that need not be read again. */
   #over: ReadonlySet<string> = new Set();
 
   constructor(cluster: string, clock: Clock, journal: Journal) {
@@ -47,7 +50,7 @@ export class RunFinder {
     const isWell = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
     const before = this.#last;
     this.#last = leased === undefined && isWell ? undefined : await this.#withJournal(leased);
-    // A run may have ended between the observation and now: it explains one more look.
+    // The run may have ended after the observation was taken, so keep it for one more poll.
     return this.#last ?? (isWell ? undefined : before);
   }
 
@@ -76,7 +79,10 @@ export class RunFinder {
     return this.#leased?.run;
   }
 
-  /** How long ago a run gave its last sign, which has this time. Once a sign was seen to change, the clock of the run's computer no longer matters. */
+  /**
+   * Time since a run's last heartbeat, whose timestamp is `time`. Once the timestamp has changed, only the local clock is used, which avoids
+   * clock skew.
+   */
   #silenceOf(source: string, time: number): number {
     const [before, now] = [this.#signs.get(source), monotonic(this.#clock)];
     const ageMs = Math.max(0, this.#clock.now() - time);
@@ -96,11 +102,11 @@ export class RunFinder {
       const last = events.at(-1)?.time ?? 0;
       const run = runOf(events, last + this.#silenceOf(runId, last));
       if (run !== undefined) return run;
-      // One run at a time holds the lock: none from before one that has run steps to its end is still going.
+      // Runs hold an exclusive lock, so if this run executed steps and finished, all earlier runs are over too.
       const hasEnded = events.some(({ kind }) => kind === 'run-finished');
       const ended = hasEnded && events.some(({ kind }) => kind === 'step-started') ? runs.slice(index) : [];
       for (const one of ended) over.add(one.runId);
-      // `status` and `plan` leave records too, without a start.
+      // `status` and `plan` also write records, but no `run-started` event.
       if (hasEnded || (events[0] !== undefined && events[0].kind !== 'run-started')) over.add(runId);
     }
     return undefined;
@@ -114,7 +120,7 @@ function isEvent(record: unknown): record is RunEvent {
 
 const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'step-failed', 'step-replanned']);
 
-/** Undefined for one that has not begun a step, has ended, or was killed. */
+/** Returns undefined if the run has started no step, has finished, or was killed. */
 function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
   const started = events.find((event) => event.kind === 'run-started');
   const begun = events.filter(({ kind }) => kind === 'step-started');
@@ -124,7 +130,7 @@ function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined 
   const isOpen = begun.some(({ step, seq }) => (ended.get(step) ?? 0) < seq);
   if (now - (events.at(-1)?.time ?? 0) > (isOpen ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
   const steps = events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : []));
-  // A node that gets its first config is not up yet either.
+  // Applying a first config is not harmless, since the node is not up yet.
   const harmless = new Set(
     steps.flatMap((one) =>
       ['none', 'live'].includes(one.impact) && applyConfig.among([one]).length === 0 ? one.id : [],

@@ -1,4 +1,4 @@
-/** Deadlines that hold also where the work does not listen to its signal. */
+/** Enforces deadlines even if the work ignores its abort signal. */
 import { renderDuration } from '../../base/duration.ts';
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';
@@ -11,7 +11,7 @@ export interface Bound {
   readonly what: string;
 }
 
-/** The work gets a signal of its own, which leaves nothing behind on the one that is given. */
+/** Runs `work` with a deadline. It gets a derived signal, so no listeners pile up on the caller's signal. */
 export async function bounded<T>(
   { clock, ms, signal, what }: Bound,
   work: (signal: AbortSignal) => Promise<T>,
@@ -29,7 +29,7 @@ export async function bounded<T>(
   }
 }
 
-/** A pause that can be cut short. A ring while nobody waits ends the next pause. */
+/** An interruptible sleep. If `ring` is called while nobody waits, the next wait returns at once. */
 export class Bell {
   #isRung = false;
   #end: (() => void) | undefined;

@@ -1,4 +1,4 @@
-/** The loop of one cluster. It shares no limit and no wait with the others, so a cluster that does not answer delays only itself. */
+/** The polling loop for one cluster. Loops are independent, so an unreachable cluster does not delay the others. */
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -25,7 +25,7 @@ export interface LoopParts {
 }
 
 const CLAIM_AGAIN_MS = 2_000;
-/** Secrets that could not be opened may come from a service that was away. */
+/** Retry delay for opening secrets, whose provider may have been down. */
 const OPEN_AGAIN_MS = 5 * 60_000;
 
 interface Acting {
@@ -40,7 +40,7 @@ export class ClusterLoop {
   readonly #life = new AbortController();
   readonly #runs: RunFinder;
   readonly #acting = new Map<Actor, Acting>();
-  /** For each actor, how many looks had begun when it last ended. */
+  /** For each actor, the number of polls that had started when it last finished. */
   readonly #actedUntil = new Map<Actor, number>();
   #begun = 0;
   #lead = 0;
@@ -72,7 +72,7 @@ export class ClusterLoop {
     return this.#acting.size > 0;
   }
 
-  /** Those whose files it may still read. */
+  /** The folders that this loop may still read files from. */
   folders(): readonly string[] {
     const used = [this.#file.good, this.#opening, this.#session?.of, ...[...this.#acting.values()].map(({ of }) => of)];
     return used.flatMap((good) => good?.host.cwd ?? []);
@@ -93,7 +93,10 @@ export class ClusterLoop {
     this.#life.abort(reason);
   }
 
-  /** Resolves after `stop`, when its actors have ended and its connections are closed. The first pause is shorter by the share `lead`. */
+  /**
+   * Resolves after `stop`, once actors have finished and connections are closed. `lead` is the fraction by which the first interval is
+   * shortened.
+   */
   async run(lead: number): Promise<void> {
     const { ownership, surroundings, intervalMs } = this.#parts;
     const life = this.#life.signal;
@@ -108,7 +111,7 @@ export class ClusterLoop {
     this.#session?.live.close();
   }
 
-  /** A look now, or the end of the one that is under way. No actor follows it. */
+  /** Polls now, or joins the poll in progress. Runs no actors. */
   async lookOnce(): Promise<void> {
     await this.#look(this.#life.signal);
     if (!this.#state.isMine) this.#session?.live.close();
@@ -166,18 +169,18 @@ export class ClusterLoop {
     const { clock } = surroundings;
     if (good === undefined) return this.#set('looked', { lookedAt: clock.now() });
     this.#opening = good;
-    const bound = { clock, ms: deadlineMs, signal: outer, what: `the look at ${name}` };
+    const bound = { clock, ms: deadlineMs, signal: outer, what: `the poll of ${name}` };
     const result = await bounded(bound, async (signal) => (await this.#open(good, signal)).look(signal)).then(
       (sight) => ({ sight, error: undefined }),
       (reason: unknown) => ({ error: troubleOf(reason), failedLooks: this.#state.failedLooks + 1 }),
     );
-    // A connection may be what hangs.
+    // Reconnect after a failure, in case a connection hangs.
     if (result.error !== undefined) this.#session?.live.close();
     if (outer.aborted) return;
     this.#set('looked', { ...this.#ofFile(), ...result, lookedAt: clock.now(), looks: this.#state.looks + 1 });
   }
 
-  /** The session of the files as they are; that of the last good ones where their secrets do not open. */
+  /** Opens a session for the current files. Keeps the previous session if that fails, for example on their secrets. */
   async #open(good: GoodFile, signal: AbortSignal): Promise<WatchSession> {
     const { surroundings } = this.#parts;
     const [before, at, { revision }] = [this.#session, monotonic(surroundings.clock), this.#file];
@@ -204,7 +207,7 @@ export class ClusterLoop {
   #act(sight: Sight, look: number, signal: AbortSignal): void {
     const { actors, surroundings } = this.#parts;
     const session = this.#session;
-    // Newer files have come during the look, and the next one follows at once.
+    // Skip if the files changed during the poll. Another poll follows immediately.
     if (session === undefined || sight.spec !== this.#state.spec) return;
     const host = this.#hostOf(session.of, signal);
     for (const { of, superseded } of this.#acting.values())

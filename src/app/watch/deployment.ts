@@ -6,7 +6,7 @@ export interface DeploymentWish {
   readonly namespace: string;
   readonly image: string;
   readonly replicas: number;
-  /** Of `ichor watch`. */
+  /** Arguments for `ichor watch`. */
   readonly words: readonly string[];
   /** The cluster files come from the Secret `FILES_SECRET`, not from Git. */
   readonly mountsFiles: boolean;
@@ -17,19 +17,22 @@ export interface DeploymentWish {
   readonly volume: string | undefined;
 }
 
-/** Its keys become environment variables. */
+/** The Secret whose keys become environment variables. */
 export const ENVIRONMENT_SECRET = 'ichor';
 export const FILES_SECRET = 'ichor-clusters';
 export const SSH_SECRET = 'ichor-ssh';
 
 const NAME = 'ichor';
 const PORT = 9750;
-/** `node`, in the Containerfile. */
+/** The uid of the Containerfile's `node` user. */
 const USER = 1000;
 const [HOME, FILES, VOLUME, SSH] = ['/home/node', '/clusters', '/backups', '/ssh'];
 const labels = { 'app.kubernetes.io/name': NAME };
 
-/** The right to write Secrets cannot be limited to some names. In a namespace of its own it reaches neither the age key nor an account's token. */
+/**
+ * The store has its own namespace, because RBAC cannot limit Secret creation by name. This keeps the age key and service account tokens out of
+ * reach.
+ */
 function storeNamespaceOf(namespace: string): string {
   return `${namespace}-store`;
 }
@@ -64,14 +67,14 @@ export function deploymentObjects(wish: DeploymentWish): readonly Manifest[] {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata,
-      // Never a budget that blocks: Ichor may be draining the node of its own pod.
+      // The budget must never block, since Ichor may be draining its own pod's node.
       spec: { selector, maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
     },
     {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { ...metadata, annotations: { 'prometheus.io/scrape': 'true', 'prometheus.io/port': String(PORT) } },
-      // Each replica has the metrics of its own clusters, so each is scraped by itself.
+      // Headless, so that each replica is scraped: a replica exports metrics only for its own clusters.
       spec: { clusterIP: 'None', selector: labels, ports: [{ name: 'http', port: PORT, targetPort: 'http' }] },
     },
   ];
@@ -95,7 +98,7 @@ function rights(namespace: string): readonly Manifest[] {
 
 function podOf(wish: DeploymentWish): object {
   const { mountsFiles, mountsSshKey, volume } = wish;
-  // The files belong to root and the pod's group. ssh objects to that mode only in a key of its own user.
+  // The files are owned by root and the pod's group. ssh accepts a group-readable key if another user owns it.
   const secret = (secretName: string): object => ({ secret: { secretName, defaultMode: 0o440 } });
   const volumes = [
     { name: 'home', mountPath: HOME, source: { emptyDir: {} } },
@@ -108,9 +111,9 @@ function podOf(wish: DeploymentWish): object {
   ];
   return {
     serviceAccountName: NAME,
-    // They would be variables that begin with ICHOR_.
+    // Service links would inject variables that start with ICHOR_.
     enableServiceLinks: false,
-    // A run that is stopped puts back what it has changed for a while.
+    // Gives a stopped run time to undo its temporary changes.
     terminationGracePeriodSeconds: 60,
     securityContext: {
       runAsNonRoot: true,
@@ -120,7 +123,7 @@ function podOf(wish: DeploymentWish): object {
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    // No zone: the scheduler does not spread over nodes that lack one of the labels, and most Talos nodes have no zone.
+    // Do not spread by zone: the scheduler skips nodes that lack a topology label, and most Talos nodes have no zone.
     topologySpreadConstraints: [
       {
         topologyKey: 'kubernetes.io/hostname',
@@ -154,7 +157,7 @@ function containerOf(wish: DeploymentWish): object {
     // Required: a pod that started before the Secret exists would run without its key.
     envFrom: [{ secretRef: { name: ENVIRONMENT_SECRET } }],
     ports: [{ name: 'http', containerPort: PORT }],
-    // It listens once it has read the files, which may take a clone.
+    // The server listens only after reading the files, which may require a Git clone.
     startupProbe: { ...probe, periodSeconds: 5, failureThreshold: 72 },
     readinessProbe: probe,
     livenessProbe: { ...probe, failureThreshold: 12 },

@@ -20,7 +20,7 @@ export function driftOf(plan: Plan): ReadonlySet<string | undefined> {
   return new Set([...pendingDifferences(plan), ...changes].map(({ node }) => node));
 }
 
-/** Names the settings and versions that differ. A difference outside the config is named by the step that would end it. */
+/** Describes the settings and versions that differ. Other drift is described by the step that would fix it. */
 export function driftText({ plan, observation }: Sight, node: string | undefined): string {
   const observed = nodeIn(observation, node ?? '');
   const inConfig = (observed && valueOf(observed.facts.config))?.differences ?? [];
@@ -36,8 +36,8 @@ export function driftText({ plan, observation }: Sight, node: string | undefined
 }
 
 /**
- * True while `--apply` has not yet brought the cluster to the present revision. The differences are then that revision's own, and the
- * applier reports on them. An applier that cannot work, as without its store, explains nothing.
+ * True until `--apply` has applied the current revision. Until then, differences are part of the rollout, and the applier reports them. False
+ * if the applier is failing, for example without its store.
  */
 export function isRollingOut({ reports, failingActors, apply, revision, spec }: ClusterState): boolean {
   if (!(APPLIER in reports) || failingActors?.includes(APPLIER) === true) return false;

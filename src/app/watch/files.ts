@@ -1,4 +1,4 @@
-/** Follows the cluster files of a source. While none of the files that a cluster is made of changes, reading costs one `stat` for each. */
+/** Tracks a source's cluster files. An unchanged file costs one `stat` per poll. */
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
@@ -11,17 +11,17 @@ import type { Host } from '../environment/host.ts';
 import type { SourceFiles } from './seams.ts';
 import { troubleOf, type Trouble } from './state.ts';
 
-/** The same object until a file changes. */
+/** A successfully loaded cluster file. The object is reused until a file changes. */
 export interface GoodFile {
   readonly spec: Cluster;
   readonly host: Host;
 }
 
 export interface WatchedFile {
-  /** The file's path where it has never loaded. */
+  /** The cluster's name, or the file's path if the file has never loaded. */
   readonly name: string;
   readonly file: string;
-  /** The last one without errors. */
+  /** The last version that loaded without errors. */
   readonly good: GoodFile | undefined;
   readonly revision: string | undefined;
   readonly error: Trouble | undefined;
@@ -29,7 +29,7 @@ export interface WatchedFile {
 
 interface Known extends WatchedFile {
   readonly cwd: string;
-  /** By absolute path, of every file that it is made of. */
+  /** Change stamps of all the cluster's files, keyed by absolute path. */
   readonly stamps: ReadonlyMap<string, string>;
 }
 
@@ -37,12 +37,12 @@ export class FileFollower {
   readonly #folders = new Map<string, { readonly stamp: string; readonly files: readonly string[] }>();
   #known: ReadonlyMap<string, Known> = new Map();
 
-  /** Names are unique. Rejects where a folder cannot be read. */
+  /** Returns clusters with unique names. Rejects if a folder cannot be read. */
   async read(given: SourceFiles, signal: AbortSignal): Promise<readonly WatchedFile[]> {
     const { host, revision } = given;
     const { cwd } = host;
     const listed = this.#list(given);
-    // A file that is emptied or half written no longer looks like a cluster file, and its cluster is still there.
+    // Keep known files that are no longer recognised: an empty or half-written file does not mean that the cluster is gone.
     const lost = [...this.#known.values()].filter(({ file, good }) => good && existsSync(resolve(cwd, file)));
     const next = new Map<string, Known>();
     for (const file of new Set([...listed, ...lost.map((one) => one.file)])) {
@@ -80,7 +80,7 @@ export class FileFollower {
   async #load(host: Host, file: string, before: Known | undefined): Promise<Known> {
     const { cwd } = host;
     const stamps = new Map<string, string>();
-    // Before the reading: a change in between is then seen the next time.
+    // Stamp each file before reading it, so that a concurrent change is detected next time.
     const note = (path: string): void => void (stamps.has(path) || stamps.set(path, stampOf(path)));
     try {
       note(resolve(cwd, file));
@@ -90,7 +90,7 @@ export class FileFollower {
         return readTextFileIfThere(path, named);
       });
       refuseErrors(file, findings);
-      if (cluster === undefined) throw new IchorError('invalid-input', `${file} is no cluster file`);
+      if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
       for (const path of await referredFiles(host, cluster)) note(path);
       const good = { spec: cluster, host };
       return { name: cluster.name, file, good, revision: undefined, error: undefined, cwd, stamps };
@@ -103,7 +103,7 @@ export class FileFollower {
   }
 }
 
-/** Locks, journals and metrics go by the name: it stays with the file that had it first. */
+/** Marks a duplicate cluster name as an error. The first file keeps the name, which keys locks, journals and metrics. */
 function unlessTaken(one: Known, holder: Known): Known {
   if (holder === one) return one;
   const error: Trouble = {
@@ -114,7 +114,7 @@ function unlessTaken(one: Known, holder: Known): Known {
   return { ...one, name: one.file, good: undefined, error, stamps: withStampsOf(holder, one) };
 }
 
-/** It is loaded again when the other file changes or goes. */
+/** Adds the other file's stamp, so that the duplicate reloads when that file changes or is removed. */
 function withStampsOf(holder: Known, one: Known): ReadonlyMap<string, string> {
   const path = resolve(holder.cwd, holder.file);
   return new Map([...one.stamps, [path, holder.stamps.get(path) ?? '']]);

@@ -1,4 +1,4 @@
-/** The causes, checks and drift of a cluster under the names of alerts. Metrics, alert rules, the log and webhooks all use this list. */
+/** Maps a cluster's causes, checks and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { driftOf, driftText, isRollingOut } from './drift.ts';
@@ -8,7 +8,7 @@ import { controlPlanes } from '../../spec/model.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
 
-/** Those that a look finds. Actors add their own. */
+/** The alerts that a poll can raise. Actors add their own. */
 export const PROBLEMS = {
   ClusterUnreachable: 'No node answers.',
   BundleOutdated: 'The nodes use other secrets than those in the bundle.',
@@ -29,10 +29,10 @@ export const PROBLEMS = {
 
 type Found = Problem & { readonly name: keyof typeof PROBLEMS };
 
-/** NodeDown and NodeNotReady say the same for each node. */
+/** Checks that the NodeDown and NodeNotReady alerts already cover. */
 const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready']);
 
-/** After a look that has failed, those of the last sight stay. */
+/** Lists the cluster's problems. After a failed poll, the last successful poll's problems remain. */
 export function problemsOf(state: ClusterState): readonly Problem[] {
   const { file, fileError, error, sight, reports } = state;
   const own: Found[] = [];
@@ -50,7 +50,7 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
   }));
 }
 
-/** Whether the state can tell that the problem is over. Of a node that does not answer, for one, nobody knows whether it has drifted. */
+/** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */
 export function canJudge(
   { sight, reports, lookedAt }: ClusterState,
   { name, node, subject, reportedBy }: Problem,
@@ -59,7 +59,7 @@ export function canJudge(
   if (name === 'FileInvalid') return lookedAt !== undefined;
   if (sight === undefined) return false;
   const seen = node === undefined ? undefined : nodeIn(sight.observation, node);
-  // The file no longer has it.
+  // The node was removed from the file.
   if (node !== undefined && seen === undefined) return true;
   const isUp = seen === undefined ? !isUnreachable(sight) : seen.reached.kind === 'secure';
   if (name === 'BundleOutdated')
@@ -114,7 +114,7 @@ function problemsIn(sight: Sight, file: string, hasRollout: boolean): readonly F
   return [...visible, ...listedCauses(sight.causes).flatMap((cause) => ofCause(sight, cause, { file, covered }))];
 }
 
-/** The error that is, or that explains, a fault. */
+/** Finds the error-level cause that matches `isFault`, directly or through a consequence. */
 function causeOf(causes: readonly Cause[], isFault: (fault: Fault) => boolean): Cause | undefined {
   return causes.find((cause) => cause.severity === 'error' && [cause, ...cause.consequences].some(isFault));
 }
@@ -131,7 +131,7 @@ const ALERTS: Readonly<Record<string, Found['name']>> = {
   'kubernetes-upgrade-unfinished': 'RunUnfinished',
 };
 
-/** `covered`: the rules that the alerts of nodes and checks name as their cause. */
+/** `covered` holds the rules that node and check alerts already report as their cause. */
 function ofCause(
   sight: Sight,
   { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
@@ -139,7 +139,7 @@ function ofCause(
 ): readonly Found[] {
   const name = ALERTS[rule] ?? 'ProblemFound';
   if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(sight))) return [];
-  // The client certificates of the computer that watches are no matter of the cluster.
+  // Do not alert on the watching computer's own client certificates.
   if (sight.certificates.some((one) => one.source === 'client' && one.name === subject)) return [];
   const isHeld = rule === 'kubernetes-upgrade-unfinished' && severity === 'warning';
   const isAdvisory = severity === 'warning' || (name === 'ProblemFound' && fails === undefined);

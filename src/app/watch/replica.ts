@@ -1,10 +1,10 @@
-/** A watch as one of several that divide their clusters through a shared store. */
+/** Runs a watch as one of several replicas that divide clusters through a shared store. */
 import type { Division, DivisionNeeds, Store } from '../../store/port.ts';
 import type { Ownership } from './seams.ts';
 import type { Watch } from './watch.ts';
 
 export interface Replica {
-  /** Undefined where the store is not shared: all clusters are this watch's. */
+  /** Undefined if the store is not shared, in which case this watch owns all clusters. */
   readonly ownership: Ownership | undefined;
   isStoreAway(): boolean;
   /** Runs the watch, and hands its clusters over when all its work has stopped. */

@@ -1,4 +1,4 @@
-/** Takes the backups that the file's `backup` asks for. What is due follows from the backups that exist, so a restart or a takeover repeats none. */
+/** Takes scheduled backups. The due time is derived from existing backups, so a restart or takeover causes no duplicates. */
 import { basename } from 'node:path';
 import { monotonic, withDeadline } from '../../base/system.ts';
 import { goodBackups, type ListedBackup } from '../../backup/names.ts';
@@ -13,12 +13,15 @@ import { troubleOf, type Problem } from './state.ts';
 
 const HOUR_MS = 3_600_000;
 const PERIODS_MS = { hourly: HOUR_MS, daily: 24 * HOUR_MS, weekly: 7 * 24 * HOUR_MS } as const;
-/** Periods are counted from a Monday, as the weeks of the retention are. */
+/** Periods start on a Monday, like retention weeks. */
 const MONDAY = Date.UTC(1970, 0, 5);
 const RETRY_MS = 5 * 60_000;
 const DEADLINE_MS = 2 * HOUR_MS;
 
-/** `every`; else often enough for `maxAge`, with one to spare, and for the shortest period of `retention`. Undefined: none is scheduled. */
+/**
+ * The backup interval: `every` if set, otherwise the shorter of half of `maxAge` and the shortest retention period. Undefined if no backups
+ * are scheduled.
+ */
 export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | undefined {
   if (backup?.everyMs !== undefined) return backup.everyMs;
   const kept = (['hourly', 'daily', 'weekly'] as const).filter((rule) => backup?.retention?.[rule] !== undefined);
@@ -26,7 +29,7 @@ export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | un
   return wishes.length === 0 ? undefined : Math.min(...wishes);
 }
 
-/** One good backup is due in each period, by UTC. One that somebody took by hand counts; those of talos-backup lack the files and do not. */
+/** One good backup is due per UTC period. Manual backups count. talos-backup's snapshots do not, since they lack the files. */
 export function isBackupDue(backups: readonly ListedBackup[], periodMs: number, now: number): boolean {
   return inPresentPeriod(goodBackups(backups), periodMs, now).length === 0;
 }
@@ -40,7 +43,7 @@ function inPresentPeriod(backups: readonly ListedBackup[], periodMs: number, now
 }
 
 export function scheduledBackups(): Actor {
-  // By the file, so that a corrected one is tried at once.
+  // Keyed by the loaded spec, so that an edited file is retried immediately.
   const failedAt = new WeakMap<Cluster, number>();
   return {
     name: 'backup',
@@ -58,7 +61,7 @@ export function scheduledBackups(): Actor {
       if (run !== undefined || isUnreachable(sight)) return false;
       if (monotonic(surroundings.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs))
         return false;
-      // This period has a backup that its bundle does not decrypt. The same files would give another such one, and none is pruned.
+      // This period already has a backup with a missing key. Retrying with the same files would only pile up more, without pruning.
       if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
       const deadline = withDeadline(surroundings.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });

@@ -1,19 +1,19 @@
-/** What a watch can be given: where its files come from, which clusters are its own, and what is done after a look. */
+/** A watch's extension points: the file source, cluster ownership, and the actors that run after each poll. */
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
 
 export interface FileSource {
-  /** Called before each round. Where it rejects, the clusters stay as they were. */
+  /** Called before each round. If it rejects, the previous files stay in use. */
   read(signal: AbortSignal): Promise<SourceFiles>;
-  /** Gets, after each round, the `cwd` of all files that are still in use. The others may be removed. */
+  /** Called after each round with the folders that are still in use. The source may delete the others. */
   keep?(folders: ReadonlySet<string>): void;
   /** Called when the watch has ended. */
   close?(): void;
 }
 
 export interface SourceFiles {
-  /** For all that is done with these files; the watch gives it its own `signal` and `say`. With another `cwd` all files are loaded again. */
+  /** The host for working with these files. The watch overrides `signal` and `say`. A changed `cwd` reloads all files. */
   readonly host: Host;
   /** Cluster files, and folders of them. */
   readonly paths: readonly string[];
@@ -23,26 +23,29 @@ export interface SourceFiles {
 }
 
 export interface Ownership {
-  /** Gets the names of all clusters after each reading of the files. One that is missing is no longer watched. */
+  /** Called with all watched cluster names after each read of the files. */
   follow?(clusters: readonly string[]): void;
   /**
-   * Asked before each look, and every few seconds while the answer is no. Undefined, or a rejection: the cluster is not ours. Else a signal that aborts
-   * when it stops being ours: the same one for as long as it stays so.
+   * Called before each poll, and every few seconds while the cluster is not owned. Returns a signal that aborts when ownership is lost; the
+   * signal stays the same until then. Returns undefined or rejects if this replica does not own the cluster.
    */
   claim(cluster: string): AbortSignal | undefined | Promise<AbortSignal | undefined>;
 }
 
-/** It runs beside the looks, which go on meanwhile. For one cluster it is never called twice at once, and never with a sight from before its last end. */
+/**
+ * A task that runs after a poll, while polling continues. It runs at most once at a time per cluster, and only with an observation taken after
+ * its previous run.
+ */
 export interface Actor {
   readonly name: string;
-  /** Resolves with true where it has changed something: the cluster is then looked at again at once. A rejection is noted. */
+  /** Resolves with true if it changed something, which triggers an immediate poll. A rejection is logged. */
   act(turn: Turn): Promise<boolean>;
 }
 
 export interface Turn {
   readonly state: ClusterState;
   readonly sight: Sight;
-  /** Its folder is that of `sight.spec`. Its signal aborts when the watch stops, or the cluster is removed or no longer ours. */
+  /** `cwd` is the folder that `sight.spec` was loaded from. `signal` aborts when the watch stops, or the cluster is removed or changes owner. */
   readonly host: Host;
   readonly surroundings: Surroundings;
   /** Aborts when newer files have loaded that describe the cluster differently than `sight.spec`. */

@@ -1,4 +1,4 @@
-/** Looks at one cluster again and again. Secrets are opened and configs rendered once, and connections stay open between looks. */
+/** Polls one cluster. Secrets are opened and configs rendered once, and connections stay open between polls. */
 import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -20,7 +20,7 @@ import { bounded } from './bounded.ts';
 import type { Sight } from './state.ts';
 import type { Expiry } from '../../health/expiry.ts';
 
-/** What it takes to ask a cluster for more than a look holds. The bundle is secret. */
+/** The context for querying a cluster outside a poll. The bundle is secret. */
 export interface Opened {
   readonly host: Host;
   readonly cluster: Cluster;
@@ -28,9 +28,9 @@ export interface Opened {
   readonly surroundings: Surroundings;
 }
 
-/** Half the life of the credentials that a session is opened with. */
+/** Reopen the session after half the lifetime of its credentials. */
 const RENEW_MS = 12 * 3_600_000;
-/** The shortest certificate of a node lasts a day, and is late in its last 2.4 hours. */
+/** Interval for rereading certificates. The shortest-lived one lasts a day, and counts as expiring in its last 2.4 hours. */
 const CERTIFICATES_MS = 15 * 60_000;
 const LIST_PATIENCE_MS = 20_000;
 const PARALLEL = 32;
@@ -54,11 +54,11 @@ export class WatchSession {
     return this.#opened;
   }
 
-  /** Rejects where the configs cannot be made. */
+  /** Rejects if the configs cannot be rendered. */
   async open(): Promise<Lifecycle> {
     const { host, ...request } = this.#opened;
     const at = request.surroundings.clock.now();
-    // The client certificate is valid by the time of day, which can jump in both directions.
+    // Certificate validity follows the wall clock, which can jump in either direction.
     if (this.#live !== undefined && Math.abs(at - this.#live.at) >= RENEW_MS) this.close();
     this.#live ??= { at, lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }) };
     return this.#live.lifecycle;
@@ -83,7 +83,7 @@ export class WatchSession {
     return { startedAt, tookMs, spec: cluster, ...seen, certificates, run, redact };
   }
 
-  /** The next look connects anew. */
+  /** Closes the connections. The next poll reconnects. */
   close(): void {
     this.#live?.lifecycle.then((lifecycle) => lifecycle.close()).catch(() => undefined);
     this.#live = undefined;
@@ -100,13 +100,13 @@ export class WatchSession {
         return read(lists.flat().toSorted(newestFirst), names.join(', '));
       });
     } catch (reason) {
-      // Its credentials may have been replaced.
+      // Reopen the backup stores next time, in case their credentials changed.
       this.#places = undefined;
       return unread(messageOf(reason));
     }
   }
 
-  /** Those of a node that does not answer stay as they were last read. */
+  /** Reads certificate expiry dates. An unreachable node keeps its last known values. */
   async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
     const { host, cluster, surroundings } = this.#opened;
     const at = monotonic(surroundings.clock);

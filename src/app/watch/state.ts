@@ -1,4 +1,4 @@
-/** What a watch knows of each cluster. It is replaced, never changed. */
+/** The immutable state that a watch holds for each cluster. */
 import type { ListedBackup } from '../../backup/names.ts';
 import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -12,42 +12,42 @@ import type { Inventory } from '../../observe/inventory/inventory.ts';
 import type { Cluster } from '../../spec/model.ts';
 
 export interface ClusterState {
-  /** The file's path where it has never loaded. */
+  /** The cluster's name, or the file's path if the file has never loaded. */
   readonly name: string;
   readonly file: string;
-  /** The last one that had no errors. */
+  /** The last spec that loaded without errors. */
   readonly spec?: Cluster | undefined;
-  /** As the source names the state of the files that `spec` is from: a commit. */
+  /** The commit that `spec` was loaded from. */
   readonly revision?: string | undefined;
-  /** Why the files, as they are now, are not used. */
+  /** The error that prevents using the current files. */
   readonly fileError?: Trouble | undefined;
-  /** False while another replica watches it. */
+  /** False while another replica watches the cluster. */
   readonly isMine: boolean;
-  /** The last look that came to its end. */
+  /** The result of the last successful poll. */
   readonly sight?: Sight | undefined;
-  /** Why the latest look did not. Machines that do not answer are no error: the sight tells of them. */
+  /** The error of the latest poll. Unreachable machines are reported in `sight`, not here. */
   readonly error?: Trouble | undefined;
-  /** When the latest look ended, well or not; milliseconds since the epoch. */
+  /** The time when the latest poll succeeded or failed, in epoch milliseconds. */
   readonly lookedAt?: number | undefined;
   readonly looks: number;
   readonly failedLooks: number;
-  /** What actors have reported, by their names; undefined until an actor's first report. */
+  /** Problems keyed by actor name. Undefined until that actor first reports. */
   readonly reports: Readonly<Record<string, readonly Problem[] | undefined>>;
   /** The actors whose last turn ended with an error. */
   readonly failingActors?: readonly string[];
-  /** With `--apply`. */
+  /** Set only with `--apply`. */
   readonly apply?: ApplyStatus | undefined;
 }
 
-/** What has become of a revision. */
+/** The rollout status of a revision. */
 export interface ApplyStatus {
-  /** `waiting` goes on by itself. `held` and `failed` need a person. */
+  /** `waiting` continues automatically. `held` and `failed` need a person. */
   readonly state: 'applied' | 'running' | 'waiting' | 'held' | 'failed';
   /** The commit, or a digest of the file. */
   readonly revision: string;
   readonly message: string;
   readonly fix?: string | undefined;
-  /** With `applied`, once: a run has brought that about. */
+  /** True only in the first `applied` status after a run. */
   readonly hasRun: boolean;
   /** The cluster has matched this revision, and no run has begun since. A difference is then drift. */
   readonly wasApplied: boolean;
@@ -60,7 +60,7 @@ export interface Sight {
   readonly spec: Cluster;
   readonly observation: Observation;
   readonly inventory: Inventory;
-  /** That of `ichor apply`, without consents. */
+  /** The plan that `ichor apply` would make without consents. */
   readonly plan: Plan;
   readonly conditions: readonly Condition[];
   readonly evidence: Evidence;
@@ -69,13 +69,13 @@ export interface Sight {
   /** Newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun | undefined;
-  /** Takes the cluster's secrets out of a text. A machine's messages in the other fields may repeat one. */
+  /** Redacts the cluster's secrets. Machine messages in the other fields may contain them. */
   readonly redact: (text: string) => string;
 }
 
-/** Something that a person should hear of. Name, node and subject tell it from all others of its cluster. */
+/** A problem to alert on. Name, node and subject identify it within its cluster. */
 export interface Problem {
-  /** As the name of an alert: `NodeDown`. */
+  /** The alert name, such as `NodeDown`. */
   readonly name: string;
   readonly node?: string | undefined;
   readonly subject?: string | undefined;
@@ -86,9 +86,9 @@ export interface Problem {
   readonly fix?: string | undefined;
   /** The health rule that names its cause. */
   readonly cause?: string | undefined;
-  /** A run or a rollout that is under way explains it. */
+  /** True if a run or rollout in progress explains the problem. */
   readonly isPlanned?: boolean | undefined;
-  /** The actor, where no look has found it. */
+  /** The actor that reported the problem. Absent if a poll found it. */
   readonly reportedBy?: string;
 }
 
@@ -101,7 +101,7 @@ export interface Trouble {
   readonly revision?: string | undefined;
 }
 
-/** The message with its place: `clusters/home.yaml:12: not valid YAML … (commit 1a2b3c4)`. */
+/** The message with its location: `clusters/home.yaml:12: not valid YAML … (commit 1a2b3c4)`. */
 export function troubleText({ message, where, revision }: Trouble): string {
   const placed =
     where === undefined ? message : `${where.file}:${where.line}: ${message.replace(`${where.file}: `, '')}`;
@@ -119,12 +119,12 @@ export function troubleOf(reason: unknown): Trouble {
 }
 
 export type WatchEvent =
-  /** A look has ended, well or not. */
+  /** A poll succeeded or failed. */
   | { readonly kind: 'looked'; readonly state: ClusterState }
   /** The cluster is new, or its files, its owner or its reports have changed. */
   | { readonly kind: 'changed'; readonly state: ClusterState }
-  /** Its file is gone. The state is the last one. */
+  /** The cluster's file was removed. `state` is its last state. */
   | { readonly kind: 'removed'; readonly state: ClusterState }
-  /** The source of the files has failed, or without `error` works again. */
+  /** The file source failed, or recovered if `error` is undefined. */
   | { readonly kind: 'source'; readonly error: Trouble | undefined }
   | { readonly kind: 'note'; readonly cluster: string; readonly level: 'info' | 'warn'; readonly text: string };

@@ -1,4 +1,4 @@
-/** Watches the clusters of some files: what `ichor watch` and `ichor ui` show. By itself it changes nothing. */
+/** Polls a set of clusters for `ichor watch` and `ichor ui`. Only its actors make changes. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../project/default-file.ts';
@@ -14,18 +14,18 @@ import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './s
 export interface WatchOptions {
   readonly surroundings: Surroundings;
   readonly source: FileSource;
-  /** From the end of one look at a cluster to the start of the next. */
+  /** The delay between the end of a poll and the start of the next. */
   readonly intervalMs: number;
-  /** For one look, and for one reading of the source. */
+  /** The timeout for one poll, and for one read of the source. */
   readonly deadlineMs?: number | undefined;
-  /** In place of the secrets that the file names: those of a rehearsal. */
+  /** Overrides the cluster's secrets, for rehearsals. */
   readonly bundle?: Opened['bundle'] | undefined;
   /** Default: all clusters are ours. */
   readonly ownership?: Ownership | undefined;
   readonly actors?: readonly Actor[] | undefined;
 }
 
-/** Files and folders on this computer; without any, the default file. */
+/** A source of local files and folders. Uses the default cluster file if `paths` is empty. */
 export function localFiles(host: Host, paths: readonly string[]): FileSource {
   return { read: async () => ({ host, paths: paths.length > 0 ? paths : [defaultFile(host.cwd)] }) };
 }
@@ -50,7 +50,7 @@ export class Watch {
     this.#roundAt = monotonic(surroundings.clock);
   }
 
-  /** Reads the files, and asks no machine yet. Rejects where not one of them is a cluster file without errors. */
+  /** Reads the files without contacting any machine. Rejects if none is a valid cluster file. */
   static async open(host: Host, options: WatchOptions): Promise<Watch> {
     const watch = new Watch(host, options);
     const { found, error } = await watch.#read();
@@ -62,7 +62,7 @@ export class Watch {
     return watch;
   }
 
-  /** In the order of the files; also those of other replicas. */
+  /** All clusters in file order, including those that other replicas watch. */
   states(): readonly ClusterState[] {
     return this.#found.flatMap(({ name }) => this.#loops.get(name)?.state ?? []);
   }
@@ -71,12 +71,12 @@ export class Watch {
     return this.#loops.get(name)?.state;
   }
 
-  /** Whether an actor, such as a backup, is at work on it. */
+  /** True while an actor, such as the backup, is working on the cluster. */
   isActing(name: string): boolean {
     return this.#loops.get(name)?.isActing === true;
   }
 
-  /** Undefined before the first look. */
+  /** Undefined before the first poll. */
   opened(name: string): Opened | undefined {
     return this.#loops.get(name)?.opened;
   }
@@ -86,7 +86,7 @@ export class Watch {
     return this.#sourceError;
   }
 
-  /** Why the service itself does not work; undefined while it does, however its clusters are. */
+  /** The reason why the watch itself is unhealthy, or undefined. Cluster health does not affect it. */
   whyUnwell(): string | undefined {
     const { host, surroundings, intervalMs, deadlineMs } = this.#parts;
     if (host.signal.aborted) return 'it is stopping';
@@ -101,7 +101,7 @@ export class Watch {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Looks now, or joins the look that is under way; also at a cluster of another replica. No actor follows. */
+  /** Polls now or joins the poll in progress, even if another replica owns the cluster. Runs no actors. */
   async look(name: string): Promise<ClusterState | undefined> {
     await this.#loops.get(name)?.lookOnce();
     return this.state(name);
@@ -169,9 +169,9 @@ export class Watch {
       this.#loops.set(file.name, loop);
       if (known === undefined) this.#emit({ kind: 'changed', state: loop.state });
       else loop.follow(file);
-      // The loop of a file that was gone for a moment ends before the new one begins.
+      // If a file disappeared briefly, let its old loop finish before starting the new one.
       if ([...this.#running.keys()].some(({ state }) => state.name === file.name)) continue;
-      // The looks are spread over the interval: all at once, they would make each other's calls slow.
+      // Stagger polls across the interval, so that they do not slow each other down.
       const ended = loop.run(index / this.#found.length).finally(() => this.#running.delete(loop));
       this.#running.set(loop, ended);
     }

@@ -1,10 +1,10 @@
-/** Asks the user who started the run whether it may go on. */
+/** Prompts the user to approve a run. */
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 
-/** Refused where there is no terminal to ask; `instead` tells what to do there. */
+/** Throws if there is no terminal, with `instead` as the hint. */
 export async function askToRun(context: IchorContext, instead: string): Promise<boolean> {
   if (!canAsk(context))
     throw new IchorError('refused', 'there is no terminal to ask whether to run this plan', { hint: instead });
@@ -37,7 +37,7 @@ export async function askForText(
   { signal, stopped = 'stopped before anything was changed' }: Question = {},
 ): Promise<string> {
   const ask = createInterface({ input: process.stdin, output: process.stderr });
-  // Some versions of Node report Ctrl-D as a close, others as an error: no answer is not a yes.
+  // Depending on its version, Node reports Ctrl-D as a close or as an error. Both give an empty answer.
   const silence = once(ask, 'close').then(() => '');
   try {
     const answer = ask.question(`${question} `, {
@@ -45,7 +45,7 @@ export async function askForText(
     });
     return (await Promise.race([answer, silence])).trim();
   } catch (reason) {
-    // The terminal gives Ctrl-C to the question, not to the process.
+    // During a prompt, readline receives Ctrl-C instead of the process.
     if (!(reason instanceof Error) || reason.name !== 'AbortError') throw reason;
     if (reason.message.includes('Ctrl+D')) return '';
     throw new IchorError('interrupted', stopped, {
@@ -56,7 +56,7 @@ export async function askForText(
   }
 }
 
-/** Undefined where there is no terminal. */
+/** Returns a yes/no prompt function, or undefined if there is no terminal. */
 export function askerOf(context: IchorContext): ((question: string) => Promise<boolean>) | undefined {
   return canAsk(context) ? (question) => askYesOrNo(context, question) : undefined;
 }

@@ -7,11 +7,11 @@ import type { IchorContext } from '../context.ts';
 import { talkColours } from '../output.ts';
 import { renderCause } from '../terminal/diagnosis.ts';
 
-/** A step has stalled when it has waited twice its usual time, and at least so long. */
+/** A step counts as stalled after twice its expected time, but no earlier than this. */
 const STALLED_MS = 2 * 60_000;
 const PATIENCE_MS = 60_000;
 const MOST_CAUSES = 3;
-/** These say only that the run has not got there yet, or repeat its own message. */
+/** Rules to hide, because they only reflect unfinished work or repeat the run's own message. */
 const UNFINISHED = new Set([
   'in-maintenance',
   'etcd-not-bootstrapped',
@@ -38,7 +38,7 @@ export class RunDoctor {
     this.#print = print;
   }
 
-  /** Asks in the background, once for each step that stalls. */
+  /** Runs the doctor in the background, once per stalled step. */
   follow(event: RunEvent): void {
     if (event.kind !== 'step-waiting' || this.#asking !== undefined || this.#stalled.has(event.step)) return;
     if (event.sinceMs < Math.max(2 * event.expectedMs, STALLED_MS)) return;
@@ -48,13 +48,13 @@ export class RunDoctor {
     });
   }
 
-  /** Ends what `follow` has begun. */
+  /** Cancels any diagnosis that `follow` started. */
   async stop(): Promise<void> {
     this.#ended.abort();
     await this.#asking;
   }
 
-  /** The run's own message follows in any case, so a doctor that fails stays silent. */
+  /** Runs the doctor and prints new causes. */
   async ask(signal: AbortSignal): Promise<void> {
     const deadline = withDeadline(this.#place.surroundings.clock, PATIENCE_MS, signal);
     try {
@@ -71,7 +71,7 @@ export class RunDoctor {
           ['The doctor found:', ...news.map((cause) => renderCause(cause, talkColours(this.#context)))].join('\n'),
         );
     } catch {
-      // As promised above.
+      // Ignore the doctor's failure: the run prints its own message anyway.
     } finally {
       deadline.dispose();
     }

@@ -1,4 +1,4 @@
-/** Asking one node of the file something: finds it, opens its API, and closes everything again. Nothing is changed. */
+/** Connects to one node for a read-only query, and closes the connection afterwards. */
 import { Reach } from '../../observe/discovery/node-sessions.ts';
 import type { Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
@@ -24,7 +24,7 @@ export async function askNode<T>(
   task: (asked: AskedNode) => Promise<T>,
 ): Promise<T> {
   const cluster = await requireCluster(context, flags.file);
-  // Also says which nodes there are.
+  // Throws for an unknown node, listing the valid names.
   selectNodes(cluster, [node]);
   const surroundings = openSurroundings(context, flags);
   const bundle = await openBundle(context, cluster);
@@ -38,7 +38,7 @@ export async function askNode<T>(
   }
 }
 
-/** A stream that is followed ends when the user stops it: that is no failure. */
+/** Runs a streaming task, and treats a user interrupt as a normal end. */
 export async function untilStopped({ signal }: IchorContext, task: () => Promise<void>): Promise<void> {
   try {
     await task();

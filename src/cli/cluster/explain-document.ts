@@ -8,7 +8,7 @@ export function documentKinds(talos: string): readonly string[] {
   return [...documentTable(tablesOf(talos).minor).kinds.keys()].filter((kind) => kind !== 'v1alpha1');
 }
 
-/** Each with its fields. */
+/** Lists each document kind with its fields. */
 export function documentList(talos: string): readonly (readonly [kind: string, fields: string])[] {
   const { kinds, types } = documentTable(tablesOf(talos).minor);
   return documentKinds(talos).map((kind) => {
@@ -17,7 +17,7 @@ export function documentList(talos: string): readonly (readonly [kind: string, f
   });
 }
 
-/** `UserVolumeConfig`, `UserVolumeConfig.provisioning.maxSize`, `machine.install`. */
+/** Explains a term such as `UserVolumeConfig`, `UserVolumeConfig.provisioning.maxSize` or `machine.install`. */
 export function documentAnswers(term: string, talos: string): readonly Answer[] {
   const minor = tablesOf(talos).minor;
   const [head = '', ...rest] = term.split('.');

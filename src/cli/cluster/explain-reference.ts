@@ -1,4 +1,4 @@
-/** What `ichor explain` says about Ichor's own words: keys of the cluster file, rules of findings and of the doctor, and consents. */
+/** Answers `ichor explain` for cluster file keys, finding rules, doctor rules and consents. */
 import { once } from '../../base/once.ts';
 import { nearestSeveral } from '../../catalog/nearest.ts';
 import { RULES as DOCTOR_RULES } from '../../health/rules/all.ts';
@@ -12,14 +12,17 @@ const allKeys = once(() => [...keyFacts(), ...optionFacts()]);
 
 export const REFERENCE_LISTS = ['keys', 'rules', 'consents'];
 
-/** Name and summary of each entry; undefined for another word. */
+/** The name and summary of each entry in a list. Undefined if `term` names no list. */
 export function referenceList(term: string): readonly (readonly [string, string])[] | undefined {
   if (term === 'keys') return allKeys().map(({ name, description }) => [name, firstSentence(description)]);
   if (term === 'rules') return [...RULES].map(([name, { meaning }]) => [name, firstSentence(meaning)]);
   return term === 'consents' ? Object.entries(CONSENTS).map(([word, [allows]]) => [word, allows]) : undefined;
 }
 
-/** A key by its whole path, with real names and indexes or without: `nodes.cp-1.links[0].mtu`. A rule as findings print it, too: `[no-identity]`. */
+/**
+ * Looks up a full key path, which may contain real names and indexes (`nodes.cp-1.links[0].mtu`), or a rule, which may be in brackets
+ * (`[no-identity]`).
+ */
 export function referenceAnswers(term: string): readonly Answer[] {
   const [keys, parts] = [allKeys(), partsOf(term)];
   const rule = term.replace(/^\[(.*)\]$/, '$1');
@@ -34,7 +37,7 @@ export function referenceAnswers(term: string): readonly Answer[] {
   ];
 }
 
-/** Keys by the end of their path, such as `vip` and `links.mtu`, and consents by their action. */
+/** Matches keys by path suffix, such as `vip` or `links.mtu`, and consents by action. */
 export function partialAnswers(term: string): readonly Answer[] {
   const [keys, parts] = [allKeys(), partsOf(term)];
   const tail = (path: string): string => path.split('.').slice(-parts.length).join('.');

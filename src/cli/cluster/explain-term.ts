@@ -1,4 +1,4 @@
-/** Everything that is known about a word: keys and rules, features, the catalogue, kinds and fields of Talos' documents, schematics. */
+/** Looks up a term among keys, rules, features, the catalogue, Talos documents and schematics. */
 import type { FeatureDefinition, FeatureDocument, FeatureNode } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { explainElsewhere } from '../../catalog/elsewhere.ts';
@@ -32,9 +32,9 @@ import { imageOf } from '../../images/node-image.ts';
 
 export interface TermQuestion {
   readonly talos: string;
-  /** For schematics of its own nodes. */
+  /** Used to recognise the schematics of the cluster's nodes. */
   readonly cluster: Cluster | undefined;
-  /** Asked for a schematic that is not known here; the public one by default. */
+  /** The factory to query for unknown schematics. Defaults to the public one. */
   readonly factory: string | undefined;
   readonly fetch: Fetch;
   readonly signal: AbortSignal;
@@ -72,7 +72,7 @@ export async function explainTerm(written: string, question: TermQuestion): Prom
     : [{ kind: 'unknown', title: term, lines: [`Ichor does not know it. Similar: ${[...new Set(near)].join(', ')}.`] }];
 }
 
-/** `I915`, `uservolumeconfig`: a word in another case means the same. */
+/** Corrects the case of a known term, such as `I915` or `uservolumeconfig`. */
 function inItsOwnCase(term: string): string {
   const known = [
     ...LISTS,

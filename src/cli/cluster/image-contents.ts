@@ -1,11 +1,11 @@
-/** The content of the installers that a spec names: simulated machines cannot look into an image, and get it from here. */
+/** Describes the contents of a spec's installers for simulated machines, which cannot inspect real images. */
 import { parseInstallerImage, PUBLIC_FACTORY } from '../../images/urls.ts';
 import type { SimFactories } from '../../sim/factory/factories.ts';
 import type { ImageContent } from '../../sim/machine/turn.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 
-/** Schematics that the spec only names by their id: they must have been submitted before, or the id would not be known. */
+/** Registers schematics that the spec names only by id. They must have been submitted earlier, or the user would not have the id. */
 export function rememberNamed(cluster: Cluster, factories: SimFactories): void {
   const planOf = createImagePlanner(cluster);
   for (const node of cluster.nodes) {
@@ -19,7 +19,7 @@ export function rememberNamed(cluster: Cluster, factories: SimFactories): void {
   }
 }
 
-/** By reference. The content of a custom installer is assumed to be as the spec describes it. */
+/** Image contents keyed by installer reference. A custom installer is assumed to match the spec. */
 export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageContent> {
   const planOf = createImagePlanner(cluster);
   return new Map(

@@ -1,4 +1,4 @@
-/** A backup that the user has named, for commands that also work where the cluster file is lost. */
+/** Opens a backup for commands that must also work without a cluster file. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { openLocation } from '../../app/backups/backup-places.ts';
@@ -10,7 +10,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 
-/** Undefined where no file is named and there is none here. The findings of a file that loads are left to commands that act on it. */
+/** Returns undefined if no file is given and the default file does not exist. Prints no findings if the file loads. */
 export async function clusterIfThere(context: IchorContext, file: string | undefined): Promise<Cluster | undefined> {
   if (file === undefined && !existsSync(resolve(context.cwd, defaultFile(context.cwd)))) return undefined;
   return (await loadFile(context, file)).cluster ?? requireCluster(context, file);

@@ -1,4 +1,4 @@
-/** Tells who changes the same cluster at present: what is shown may be different a minute later. */
+/** Warns that another run is changing the cluster, so the output may soon be out of date. */
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';

@@ -1,4 +1,4 @@
-/** Commands of talosctl that stop a node or begin a cluster. Ichor has its own, which look at the other nodes first. */
+/** Refuses talosctl commands that stop a node or bootstrap a cluster. Ichor's equivalents check the other nodes first. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
@@ -31,11 +31,11 @@ export function refuseOwnCommand(node: string, args: readonly string[]): void {
   // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
   const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not look at the other nodes first`, {
-    hint: `${OWN[command]?.(meant)} does it with the checks of an upgrade. What it does not do, talosctl does with the file of \`ichor talosconfig\`.`,
+    hint: `${OWN[command]?.(meant)} does it with the checks of an upgrade. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
   });
 }
 
-/** Nodes of the file that `--nodes` names by address or name: talosctl talks to these instead. */
+/** The cluster's nodes that `--nodes` selects by address or name. They override talosctl's default target. */
 export function nodesNamedIn(
   args: readonly string[],
   { nodes }: Pick<Cluster, 'nodes'>,

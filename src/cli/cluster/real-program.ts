@@ -1,4 +1,4 @@
-/** Runs talosctl or kubectl with credentials for a few minutes. They are in a file of their own while the program runs. */
+/** Runs talosctl or kubectl with short-lived credentials in a temporary file. */
 import { CREDENTIALS_TTL_MS, writeCredentialsFile } from '../../store/credentials-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Random } from '../../base/system.ts';
@@ -9,13 +9,13 @@ import type { Surroundings } from '../world.ts';
 export interface ProgramRequest {
   readonly program: 'talosctl' | 'kubectl';
   readonly args: readonly string[];
-  /** Content of its configuration file. */
+  /** The contents of the talosconfig or kubeconfig. */
   readonly config: string;
 }
 
 const VARIABLES = { talosctl: 'TALOSCONFIG', kubectl: 'KUBECONFIG' } as const;
 
-/** How the credentials are made. */
+/** Options for issuing short-lived credentials. */
 export function briefLifetime({ random }: IchorContext): { now: Date; random: Random; ttlMs: number } {
   return { now: wallClock.date(), random, ttlMs: CREDENTIALS_TTL_MS };
 }
@@ -32,7 +32,10 @@ export async function runRealProgram(context: IchorContext, { program, args, con
   if (code !== 0) throw new Exit(code);
 }
 
-/** A real program knows no world file. It meets simulated machines only where these have the addresses of the file. */
+/**
+ * True if an external program can reach the machine at this address. Such programs do not read the world file, so simulated machines need real
+ * addresses.
+ */
 export function isAtItsAddress({ dialer, simulated }: Surroundings, host: string, port: number): boolean {
   if (simulated === undefined) return true;
   const meant = dialer.dial(host, port);

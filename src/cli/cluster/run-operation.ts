@@ -1,4 +1,4 @@
-/** Runs an operation for a command: shows the plan, asks, follows the run, and says how it has ended. */
+/** Runs an operation from the CLI: shows the plan, asks for approval, displays progress and prints the result. */
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { operate, preview, type OperateRequest, type ClusterTarget } from '../../app/runs/operate.ts';
 import { optional } from '../../base/record.ts';
@@ -23,10 +23,10 @@ import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.t
 export { operations } from '../../lifecycle/subjects.ts';
 
 export interface Manner {
-  /** Where the command has read the file already. */
+  /** Set if the command has already loaded the cluster file. */
   readonly cluster?: Cluster;
   readonly request?: OperateRequest;
-  /** What to do where nobody can approve the plan. */
+  /** The hint to show if there is no terminal for approval. */
   readonly withoutTerminal?: string;
   /** The key of the operation's note in the JSON of a dry run. */
   readonly noteKey?: string;
@@ -86,13 +86,13 @@ export async function runOperation(
   if (result.exit !== 0) throw new Exit(result.exit);
 }
 
-/** Those that say which cluster is meant. */
+/** The `--file` and `--world` flags, for repeating in suggested commands. */
 function sameFlags({ file, world }: OperationFlags): string {
   const given = Object.entries({ file, world });
   return given.map(([name, value]) => (value === undefined ? '' : ` --${name} ${shellWord(value)}`)).join('');
 }
 
-/** With `--yes` there is no question, and a missing consent stays missing. */
+/** Builds the run's prompts. `--yes` skips them, but grants no missing consent. */
 function dialogue(
   context: IchorContext,
   flags: OperationFlags,
@@ -114,7 +114,7 @@ function dialogue(
     show({ ...manner.scene, plan, note, observation });
     release();
   };
-  // A plan that was reviewed is approved.
+  // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || manner.request?.expected !== undefined;
   const approve = async (): Promise<boolean> =>
     isApproved || isNameTyped || holding(() => askToRun(context, withoutTerminal));

@@ -13,7 +13,7 @@ export interface PlanViewFlags {
   readonly verbose?: boolean;
 }
 
-/** The text for that stream. */
+/** Renders the plan with the stream's width and colours. */
 export function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
   return renderPlan({
     ...shown,
@@ -30,7 +30,7 @@ export function sayFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'pl
   if (findings.length > 0) say(context, renderShortFindings(findings, talkColours(context)));
 }
 
-/** Shows each plan of a run before it is approved; not again where an answer has left it as it was. */
+/** Returns a function that prints a plan, unless it is identical to the previous one. */
 export function planShower(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
   let last: string | undefined;
   return (shown) => {

@@ -1,16 +1,16 @@
 /**
- * Talos sends what happened before and what happens now in one stream, and does not say where the one ends. It sends the past as fast as it can:
- * where nothing comes for a moment, it is over.
+ * Separates history from live items in a Talos stream. Talos does not mark the boundary, but sends history at full speed, so the first pause
+ * is taken as its end.
  */
 import { monotonic, type Clock } from '../../base/system.ts';
 
 const PAUSE_MS = 1_000;
-/** A log that is written to all the time makes no pause. */
+/** Time limit for reading history, since a busy log never pauses. */
 const LONGEST_MS = 5_000;
 
 export interface HistoryRequest {
   readonly clock: Clock;
-  /** Of the past only the last so many; all when absent. */
+  /** The number of past items to keep. Default: all. */
   readonly last?: number;
   /** Continues with new events. */
   readonly follow: boolean;
@@ -47,12 +47,12 @@ export async function* readHistory<T>(
     }
   } finally {
     leaving.abort();
-    // The stream is given up in the middle of its wait.
+    // The abort rejects the pending read.
     next.catch(() => undefined);
   }
 }
 
-/** Undefined when it takes longer. */
+/** Resolves with undefined if the promise takes longer than `ms`. */
 function before<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const cancel = clock.setTimer(Math.max(0, ms), () => resolve(undefined));

@@ -1,4 +1,4 @@
-/** Writes rendered configs into a folder: none when one of them cannot be made. They hold the cluster's secrets: mode 0600. */
+/** Writes rendered configs to a folder, all or nothing. The files have mode 0600, since they contain secrets. */
 import { randomBytes } from 'node:crypto';
 import {
   closeSync,
@@ -17,18 +17,16 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { ensurePrivateFolder } from '../../secrets/private-file.ts';
 
 export interface ConfigFile {
-  /** In the folder. */
+  /** Relative to the output folder. */
   readonly path: string;
   readonly config: string;
 }
 
 /**
- * Returns how many there are; a file that holds its config already stays as it is. A config is taken when it is written, under another name at first; only when all are there do they get their
- * names, so that a config that cannot be made leaves the folder as it was, and a reader never finds half a file.
- *
- * Nothing waits for the disk itself: fsync took 4.5 ms a file where it was measured (ext4 on a virtual disk), 4.5 s for 1,000 nodes that
- * render in one, and what a power cut takes is rendered again. One call after another, because a thousand small files cost less so than
- * through the thread pool.
+ * Returns the number of configs, and skips unchanged files. Each config goes to a temporary file, and all are renamed at the end, so a render
+ * error leaves the folder unchanged and readers never see a partial file. There is no fsync: it took 4.5 ms per file (ext4 on a virtual disk),
+ * or 4.5 s for 1,000 nodes that render in 1 s, and lost files can be rendered again. Calls are synchronous, which is faster than the thread
+ * pool for a thousand small files.
  */
 export async function writeConfigs(
   folder: string,
@@ -66,20 +64,20 @@ interface Replacement {
   readonly target: string;
 }
 
-/** The symbolic links of a folder, asked for once: they stay, and what they lead to is replaced. */
+/** Lists a folder's symlinks. They are preserved, and their targets are replaced. */
 function linksIn(folder: string): ReadonlySet<string> {
   const entries = readdirSync(folder, { withFileTypes: true });
   return new Set(entries.flatMap((entry) => (entry.isSymbolicLink() ? [join(folder, entry.name)] : [])));
 }
 
-/** For its owner only, as a new one would be. */
+/** True if the file already has this content and mode 0600. */
 function holds(path: string, content: Buffer): boolean {
   try {
     const file = statSync(path, { throwIfNoEntry: false });
     const isAlike = file?.isFile() === true && file.size === content.length && (file.mode & 0o777) === 0o600;
     return isAlike && readFileSync(path).equals(content);
   } catch {
-    // Writing it says what is wrong.
+    // The write that follows reports the error.
     return false;
   }
 }
@@ -98,7 +96,7 @@ function prepareFile({ path, target }: Omit<Replacement, 'temporary'>, content: 
 function writeNew(path: string, bytes: Buffer): void {
   const file = openSync(path, 'wx', 0o600);
   try {
-    // The mode above is cut by the umask, never widened; a stricter one would lock out the owner.
+    // Set the mode explicitly, since a strict umask could lock out the owner.
     fchmodSync(file, 0o600);
     let written = 0;
     while (written < bytes.length) written += writeSync(file, bytes, written);

@@ -23,10 +23,7 @@ export async function listNewMachines(context: IchorContext, cluster: Cluster, f
   // A schematic may hold a token.
   if (flags.output === 'json')
     return printJson(context, { machines: machines.map((machine) => ({ ...machine, image: undefined })) });
-  print(
-    context,
-    machines.length === 0 ? 'No machine that is not in the file waits in maintenance mode.' : renderSurveys(machines),
-  );
+  print(context, machines.length === 0 ? 'No new machine is waiting in maintenance mode.' : renderSurveys(machines));
 }
 
 interface Request {
@@ -53,7 +50,7 @@ export async function nodeFromMachine(
   };
   const isInUse = (ip: string): Promise<boolean> =>
     isAddressInUse(openSurroundings(context, flags), ip, context.signal);
-  // A class or a disk from the flags is not part of the proposal, which would then show something else than is written.
+  // Skip the review if --class or --disk is given: the proposal omits them, so it would not match what is written.
   const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was left out, so nothing was written');
@@ -67,7 +64,7 @@ export async function nodeFromMachine(
   return { name: node.name, fields: isAsked ? fields : { ...fields, ...given } };
 }
 
-/** Lists of the machine go after those that the node inherits from the file or its class. */
+/** Marks lists with `+`, so that they extend the lists inherited from the file or class. */
 function appending(fields: Fields): Fields {
   return Object.fromEntries(
     Object.entries(fields).map(([key, value]) => [
@@ -98,8 +95,8 @@ async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFl
 async function chooseMachine(machines: readonly Survey[], prompts: Prompts | undefined): Promise<Survey> {
   const [first, second] = machines;
   if (first === undefined)
-    throw new IchorError('invalid-input', 'no machine waits that could be added', {
-      hint: 'Boot it from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added unseen.',
+    throw new IchorError('invalid-input', 'no machine is waiting to be added', {
+      hint: 'Boot it from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added without being contacted.',
     });
   if (second === undefined) return first;
   if (prompts === undefined)

@@ -34,5 +34,5 @@ it('a machine is written into the file with its MAC, and what would break the fi
 it('says that nothing waits where nobody has asked the boot server', async () => {
   const list = await runInProcess(['add'], folder);
 
-  expect(list.stdout).toContain('No machine that is not in the file');
+  expect(list.stdout).toContain('No new machine');
 });

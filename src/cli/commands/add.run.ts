@@ -41,7 +41,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
   if (isWritten) say(this, `Wrote ${cluster.file}.`);
 }
 
-/** Those that were not written into the file since. */
+/** Machines that contacted the boot server and are not in the cluster file yet. */
 async function waitingMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Timeline[]> {
   const known = new Set(cluster.nodes.flatMap(({ identity }) => identity.macs));
   const timelines = await readBootTimelines(openSurroundings(context, flags).store, cluster.name);
@@ -56,7 +56,7 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
   if (waiting.length === 0)
     return print(
       context,
-      'No machine that is not in the file has asked the boot server on this computer. If one should have, `ichor doctor netboot` checks the server. `ichor add --discover` lists machines in maintenance mode.',
+      'No new machine has contacted the boot server on this computer. If you expected one, `ichor doctor netboot` checks the server. `ichor add --discover` lists machines in maintenance mode.',
     );
   const rows = waiting.map(({ mac, maker, product, uuid, serial, steps }) => [
     mac ?? '',
@@ -72,7 +72,7 @@ function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefi
   if (mac !== undefined) {
     const plain = parseMac(mac.replaceAll('-', ':'));
     if (plain !== undefined) return plain;
-    throw new IchorError('invalid-input', `--mac ${mac} is no MAC address`, { hint: 'Write 00:23:24:00:00:01.' });
+    throw new IchorError('invalid-input', `--mac ${mac} is not a MAC address`, { hint: 'Write 00:23:24:00:00:01.' });
   }
   const [only, ...others] = waiting;
   if (others.length === 0) return only?.mac;
@@ -100,7 +100,7 @@ function diskOf(text: string): string | Readonly<Record<string, string>> {
   return { [key]: value };
 }
 
-/** The new text is first read as a cluster file. Older mistakes are no reason to refuse. */
+/** Throws if the edited cluster file would have an error. */
 async function refuseWrong(
   context: IchorContext,
   { file }: Cluster,
@@ -115,7 +115,7 @@ async function refuseWrong(
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
   throw new IchorError('invalid-input', `${node.name} cannot be added like this: ${wrong.message}`, {
     hint: isDisk
-      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that says it. --discover asks a machine in maintenance mode.'
+      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that sets the disk. --discover asks a machine in maintenance mode.'
       : 'Nothing was written.',
   });
 }

@@ -1,4 +1,4 @@
-/** `ichor apply`: makes the cluster what the file says. */
+/** `ichor apply`: makes the cluster match the file. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import { filesArgument, takingFiles } from '../file-argument.ts';
@@ -51,7 +51,7 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
       order: {
         kind: 'parsed',
         parse: String,
-        brief: 'For several clusters: those that go first, by name. A folder needs it',
+        brief: 'The clusters to apply first, by name. Required for a folder',
         optional: true,
         variadic: ',',
         placeholder: 'CLUSTER',

@@ -50,7 +50,7 @@ const list = buildCommand<ListFlags, [], IchorContext>({
   parameters: { flags: listFlags, aliases },
   docs: docsOf(
     'List the backups of the cluster, newest first',
-    "Ichor's own, those of talos-backup, and the copies that this computer has saved before upgrades and restores. With --from it needs no cluster file.",
+    "It lists Ichor's backups, those of talos-backup, and the copies that this computer has saved before upgrades and restores. With --from it needs no cluster file.",
   ),
 });
 
@@ -104,6 +104,6 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
     BRIEFS.restore,
     'Before anything is wiped, the backup is verified, is checked against the versions and keys of the control planes, and the present data is saved.',
     'Afterwards every node that stayed up is rebooted. Setting a running cluster back needs `--confirm overwrite:etcd`.',
-    'Where the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, also with --dry-run.',
+    'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, also with --dry-run.',
   ),
 });

@@ -21,12 +21,12 @@ import { openSurroundings, type Surroundings } from '../world.ts';
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];
   readonly findings: readonly Finding[];
-  /** The bundle was there: machines that run a config could be told apart from those of other clusters. */
+  /** True if the bundle exists, so that this cluster's machines can be distinguished from other clusters'. */
   readonly hasSecrets: boolean;
 }
 
 interface LiveNode extends Pick<NodeObservation, 'node' | 'reached'> {
-  /** Its virtual machine is not there yet: `apply` makes it. */
+  /** True if the node's VM does not exist yet. `apply` creates it. */
   readonly isToBeMade?: true;
 }
 
@@ -47,7 +47,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
   });
   try {
     const { observation, plan } = await lifecycle.plan({}, context.signal);
-    // Without secrets every machine that runs a config looks like another cluster's: that is known, and no finding.
+    // Without secrets, every configured machine looks foreign, so drop that finding.
     const found = hasSecrets ? plan.findings : plan.findings.filter(({ rule }) => rule !== 'foreign-node');
     return {
       nodes: observation.nodes.map(({ node, reached, facts }) => ({
@@ -104,8 +104,8 @@ function shortState({ ports }: { readonly ports?: readonly PortLook[] }): string
 }
 
 /**
- * When Talos' port is open and Kubernetes' is filtered, there is a firewall between. A refused connection is no finding: the API server is
- * not up before the bootstrap.
+ * Detects a firewall that allows the Talos port but filters the Kubernetes port. A refused connection is fine, since the API server is down
+ * before bootstrap.
  */
 async function kubernetesFindings(
   context: IchorContext,
@@ -113,7 +113,7 @@ async function kubernetesFindings(
   seen: { readonly observation: Observation; readonly surroundings: Surroundings },
 ): Promise<readonly Finding[]> {
   const { clock, dialer, simulated } = withDnsNames(seen.surroundings, cluster);
-  // A simulation has no packets to filter: there, a port without a listener is only not up yet.
+  // Simulations have no firewalls.
   if (simulated !== undefined) return [];
   const probe = createTcpProbe(dialer, clock);
   const looks = seen.observation.nodes.map(async ({ node, reached }) => {

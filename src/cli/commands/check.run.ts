@@ -22,7 +22,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...(isSound ? await verified(this, cluster) : await judged(understood)),
     ...(await lapsing(understood)),
   ]);
-  // A file with errors would make it look for the wrong machines.
+  // Skip the live check if the file has errors, since it could contact the wrong machines.
   const mayLook = flags.live && cluster !== undefined && !hasErrors(inFile);
   const live = mayLook ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
   const found = [...inFile, ...markAccepted(cluster ?? {}, live?.findings ?? [])];
@@ -44,7 +44,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   if (live?.nodes.some(({ reached }) => reached.kind === 'unreachable') === true) throw new Exit(5);
 }
 
-/** An error or a node that does not answer can hide a warning, so that its entry only seems unused. */
+/** Finds unused `accept` entries. An error or unreachable node can hide a warning, so entries are not reported in those cases. */
 function unused(
   cluster: Cluster | undefined,
   found: readonly Finding[],
@@ -55,7 +55,7 @@ function unused(
   return unusedAcceptances(cluster, found, sawAll === true ? ['file', 'machines'] : ['file']);
 }
 
-/** Of a file with errors Talos would only say the same again; what its configs come to is judged all the same. */
+/** Lints the configs of a file that has errors. Skips Talos' validation, which would repeat those errors. */
 async function judged(cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined) return [];
   const { configFindings } = await import('../../render/configured.ts');
@@ -68,7 +68,7 @@ async function lapsing(cluster: Cluster | undefined): Promise<readonly Finding[]
   return lapsingFindings(cluster, wallClock.date());
 }
 
-/** The findings that Talos would have in the configs; only for a file without errors of its own. */
+/** Validates the configs as Talos would. The cluster file must have no errors. */
 async function verified(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {
   const { verifyCluster } = await import('../../app/project/verify.ts');
   return verifyCluster(context, cluster);

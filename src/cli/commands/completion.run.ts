@@ -37,14 +37,14 @@ export async function runComplete(this: IchorContext, _flags: object, ...words: 
 }
 
 async function proposeWords(context: IchorContext, words: readonly string[]): Promise<readonly string[]> {
-  // Imported here: the tree of commands holds this very command.
+  // Imported lazily, because the command tree includes this command.
   const { applicationFor } = await import('../application.ts');
   const proposals = await proposeCompletions(await applicationFor(words), [...words], context);
   // stricli also proposes `--`, the end of all flags, which is hardly ever wanted.
   return proposals.map((proposal) => proposal.completion).filter((completion) => completion !== '--');
 }
 
-/** Node names of the cluster file here, after `--node` and where a command takes one. Read without a check: an unfinished file still completes. */
+/** Completes node names. The file is scanned instead of parsed, so that an invalid file still works. */
 function proposeNodes(context: IchorContext, words: readonly string[]): readonly string[] | undefined {
   if (!NODE_PLACES.includes(words.at(-2) ?? '')) return undefined;
   const path = join(context.cwd, fileAmong(words) ?? defaultFile(context.cwd));
@@ -53,7 +53,7 @@ function proposeNodes(context: IchorContext, words: readonly string[]): readonly
   const nodes = /^nodes:[ \t]*(?:#.*)?\r?\n((?:[ \t]+.*\n|\s*\n|#.*\n)*)/m.exec(`${text}\n`)?.[1] ?? '';
   const indent = /^([ \t]+)[^\s#]/m.exec(nodes)?.[1] ?? '  ';
   const names = [...nodes.matchAll(new RegExp(`^${indent}["']?([\\w.-]+)["']?:`, 'gm'))].map(([, name = '']) => name);
-  // Several are written with commas: the last one is unfinished.
+  // Complete the last name in a comma-separated list.
   const [, before = '', unfinished = ''] = /^(.*,)?([^,]*)$/.exec(words.at(-1) ?? '') ?? [];
   return names.filter((name) => name.startsWith(unfinished)).map((name) => `${before}${name}`);
 }

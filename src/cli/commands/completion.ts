@@ -36,7 +36,7 @@ export const completionCommand = buildCommand<Record<never, never>, [Shell], Ich
   ),
 });
 
-/** Hidden: what the scripts call. */
+/** The hidden command that the completion scripts call. */
 export const completeCommand = buildCommand<Record<never, never>, string[], IchorContext>({
   loader: async () => (await import('./completion.run.ts')).runComplete,
   parameters: {

@@ -1,4 +1,4 @@
-/** `ichor diff`: what differs between two clusters, as the machines would be told. */
+/** `ichor diff`: compares the rendered machine configs of two cluster files. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

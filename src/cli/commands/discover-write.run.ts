@@ -1,4 +1,4 @@
-/** The writing half of `ichor discover`: leases at which machines were found become addresses in the cluster file. */
+/** `ichor discover --write`: writes discovered DHCP addresses into the cluster file. */
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { IchorContext } from '../context.ts';
 import { print, say } from '../output.ts';
 
 interface FileEdit {
-  /** As the cluster file names it. */
+  /** The path of the cluster file or base file. */
   readonly file: string;
   readonly before: string;
   readonly after: string;
@@ -24,10 +24,7 @@ export interface LeaseUpdate {
   readonly edits: readonly FileEdit[];
 }
 
-/**
- * The changes to write. Only for nodes whose address DHCP decides: a static one is decided by the owner, even if the machine is elsewhere
- * now.
- */
+/** Plans address changes for DHCP nodes. A static address is never changed, even if the machine was found elsewhere. */
 export async function planLeases(
   context: IchorContext,
   cluster: Cluster,
@@ -40,7 +37,7 @@ export async function planLeases(
 }
 
 export function showLeases(context: IchorContext, cluster: Cluster, update: LeaseUpdate): void {
-  if (update.edits.length === 0) say(context, `${cluster.file}: every address that DHCP decides is as found.`);
+  if (update.edits.length === 0) say(context, `${cluster.file}: all DHCP addresses are up to date.`);
   for (const { file, before, after } of update.edits)
     print(context, createTwoFilesPatch(file, file, before, after, 'now', 'as found'));
 }
@@ -61,7 +58,7 @@ function leaseOf(node: NodeSpec, machines: readonly DiscoveredMachine[]): readon
   return found === undefined || found.address === wantedIp(node) ? [] : [{ node: node.name, ip: found.address }];
 }
 
-/** A node is in the cluster file or in one that it extends. */
+/** Groups the changes by the file that defines each node, which may be a base file. */
 function editsOf(context: IchorContext, cluster: Cluster, changes: readonly AddressChange[]): readonly FileEdit[] {
   const byFile = new Map<string, readonly AddressChange[]>();
   for (const change of changes) {
@@ -74,7 +71,7 @@ function editsOf(context: IchorContext, cluster: Cluster, changes: readonly Addr
   });
 }
 
-/** The new text is first read as a cluster file: it must have the addresses that were found, and no more errors than before. */
+/** Throws unless the edited files load without errors and have the discovered addresses. */
 async function refuseWrong(context: IchorContext, cluster: Cluster, { changes, edits }: LeaseUpdate): Promise<void> {
   if (edits.length === 0) return;
   const texts = new Map(edits.map(({ file, after }) => [file, after]));
@@ -90,7 +87,7 @@ async function refuseWrong(context: IchorContext, cluster: Cluster, { changes, e
   if (!hasErrors(findings) && isAsFound) return;
   throw new IchorError(
     'refused',
-    `what was found cannot be written into ${cluster.file}: ${errors[0]?.message ?? 'the addresses are not in effect there'}`,
+    `the discovered addresses cannot be written into ${cluster.file}: ${errors[0]?.message ?? 'the addresses are not in effect there'}`,
     { hint: 'Nothing was written. Correct the file by hand, or free the address on the DHCP server.' },
   );
 }

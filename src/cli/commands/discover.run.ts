@@ -42,7 +42,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
       `Looking for Talos machines in ${range}${ranges.length === 1 ? '' : ` (${index + 1} of ${ranges.length})`} …`,
     );
     machines.push(...(await discover({ ...request, subnet: range }, this.signal)));
-    // Each further part takes some seconds, and only --subnet asks for all of them.
+    // Each range takes seconds to scan, so stop once all nodes are found, unless --subnet was given.
     if (flags.subnet === undefined && cluster !== undefined && missingNodes(cluster, machines).length === 0) break;
   }
   if (machines.length === 0 && mayLackPermission('no-host')) say(this, LOCAL_NETWORK_HINT);
@@ -94,7 +94,7 @@ async function writeFound(
   if (!flags.dryRun) await writeLeases(context, update);
 }
 
-/** Without the secrets of a cluster no certificate fits, and configured machines are shown as foreign: that is then correct. */
+/** Falls back to throwaway credentials if there is no bundle. Configured machines then correctly appear as foreign. */
 async function credentialsFor(context: IchorContext, cluster: Cluster | undefined) {
   const known = cluster !== undefined && existsSync(resolve(context.cwd, cluster.secrets));
   return issueCredentials(

@@ -61,12 +61,12 @@ function judged(context: IchorContext, evidence: Evidence) {
   return { evidence, causes, text, skipped: notExamined(evidence.sources) };
 }
 
-/** Reports come from other people. The rules are pure, so a value of the wrong type at any depth can only make them throw. */
+/** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */
 function judgedReport(context: IchorContext, file: string): ReturnType<typeof judged> {
   const hint = 'Write one with `ichor doctor --report FILE`.';
   const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
-  if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is no report of the doctor`, { hint });
+  if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });
   try {
     return judged(context, report);
   } catch (cause) {

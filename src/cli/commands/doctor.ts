@@ -1,4 +1,4 @@
-/** `ichor doctor …`: from what a person sees to why it is so, and what helps. */
+/** `ichor doctor …`: finds the cause of a symptom, and suggests a fix. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
@@ -31,10 +31,10 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
   },
   docs: docsOf(
     'Find out why machines do not boot from the network',
-    'With words from the screen of a machine it says what they mean, why that happens, likeliest cause first, and what helps. Nothing is looked at.',
+    'Given an error from a machine’s screen, it explains the error and lists causes and fixes, most likely first. It runs no checks.',
     '',
-    'Without words it looks from the boot server’s own computer: who gives out addresses, who else names boot files, ports, firewall; and while',
-    '`ichor serve netboot` runs it fetches every file as machines do it. It asks for DHCP offers and changes nothing.',
+    'Without arguments, run it on the boot server’s computer. It checks DHCP servers, other boot servers, ports and the firewall.',
+    'If `ichor serve netboot` is running, it also fetches every boot file as a machine would. It asks for DHCP offers and changes nothing.',
     'Exit code 0: nothing is wrong. 3: something is.',
   ),
 });

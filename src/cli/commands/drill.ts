@@ -1,4 +1,4 @@
-/** `ichor drill …`: lets something fail on purpose, and shows what becomes of it. */
+/** `ichor drill …`: causes a failure on purpose, and measures the recovery. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

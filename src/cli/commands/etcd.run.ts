@@ -15,7 +15,7 @@ import type { AlarmsFlags, EtcdFlags } from './etcd.ts';
 
 export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promise<void> {
   const { answers, silent } = await readMembers(this, flags);
-  // The members are asked at nearly the same moment, so a few entries are no lag.
+  // Members are queried at slightly different times, so a lag of a few entries is normal.
   const newest = Math.max(...answers.map(({ raftIndex }) => raftIndex));
   const members = answers.map((member) => ({ ...member, lag: newest - member.appliedIndex }));
   const alarms = alarmsOf(answers);
@@ -70,14 +70,14 @@ async function readMembers(context: IchorContext, flags: EtcdFlags): Promise<Nod
     'unreachable',
     `no member of etcd answers: ${read.silent.map(({ node, why }) => `${node}: ${why}`).join('; ')}`,
     {
-      hint: '`ichor status` shows what can be seen of the control planes.',
+      hint: '`ichor status` shows the state of the control planes.',
     },
   );
 }
 
 type Alarm = MemberReport['alarms'][number] & { readonly node?: string | undefined };
 
-/** Every member lists the alarms of all. */
+/** Deduplicates alarms, since each member reports those of the whole cluster. */
 function alarmsOf(members: readonly MemberReport[]): readonly Alarm[] {
   const all = new Map(
     members.flatMap(({ alarms }) => alarms.map((one) => [`${one.alarm} ${one.member}`, one] as const)),
@@ -90,7 +90,7 @@ function alarmText({ alarm, member, node = `member ${member}` }: Alarm): string 
   return `${node}: ${message}.\n  hint: ${hint}`;
 }
 
-/** A smaller gain is not worth a pause of the member. */
+/** The minimum saving that justifies pausing a member for defragmentation. */
 const WORTH_BYTES = 50e6;
 const NEAR_QUOTA = 0.8;
 

@@ -1,4 +1,4 @@
-/** `ichor etcd`: care of the cluster's database. */
+/** `ichor etcd`: etcd status and maintenance. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
@@ -17,8 +17,8 @@ const status = buildCommand<EtcdFlags, [], IchorContext>({
   parameters: { flags: { ...fileFlag, ...worldFlag, ...outputFlag }, aliases: { f: 'file', o: 'output' } },
   docs: docsOf(
     'Show the members of etcd: leader, size against the quota, lag',
-    'LAG is the number of log entries that a member has not applied yet. It needs neither a majority nor the Kubernetes API.',
-    'Exit code 0: all members are well. 3: a member is silent, has no leader, or has raised an alarm. 5: no member answers.',
+    'LAG is the number of log entries that a member has not applied yet. It needs neither quorum nor the Kubernetes API.',
+    'Exit code 0: all members are healthy. 3: a member does not answer, has no leader, or has raised an alarm. 5: no member answers.',
   ),
 });
 

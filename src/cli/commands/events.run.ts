@@ -22,7 +22,11 @@ export async function runEvents(this: IchorContext, flags: LogsFlags, node: stri
           printJsonLine(this, { node, id, ...(at === undefined ? {} : { at }), actorId, ...payload });
         else printMachineText(this, renderEvent(event));
       }
-      if (follow) say(this, `${node} has ended the stream: it goes down. Run it again when it is back.`);
+      if (follow)
+        say(
+          this,
+          `${node} has ended the stream, because it is shutting down. Run the command again when the node is back.`,
+        );
     };
     await (follow ? untilStopped(this, print) : print());
   });

@@ -1,4 +1,4 @@
-/** `ichor explain NAME --live`: the checklist of one feature or hardware name, with what is true now. */
+/** `ichor explain NAME --live`: runs the checks of one feature or hardware profile against the cluster. */
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 import { requireCluster } from '../cluster-file.ts';

@@ -21,7 +21,7 @@ import { explainLive } from './explain-live.run.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 
-/** Known exactly, when neither a file nor a flag says which. */
+/** The version to use if neither the cluster file nor --talos gives one. */
 const DEFAULT_TALOS = 'v1.13.9';
 
 export async function runExplain(this: IchorContext, flags: ExplainFlags, term: string, path?: string): Promise<void> {
@@ -60,7 +60,7 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
   );
 }
 
-/** No secret is opened for it: those of the cluster are replaced by ones that are made up, and are not shown. */
+/** Traces the origin of a config value. Renders with generated secrets, and redacts them. */
 async function explainValue(
   context: IchorContext,
   flags: ExplainFlags,
@@ -116,7 +116,7 @@ function renderTrace({ document, path }: PathExplanation, { trace, facts, colour
 
 const LONGEST_VALUE = 240;
 
-/** Sections and certificates would fill the screen, once for each layer. */
+/** Truncates long values such as certificates, which would fill the screen once per layer. */
 function shortened(value: string | undefined): string | undefined {
   if (value === undefined || value.length <= LONGEST_VALUE) return value;
   return `${value.slice(0, LONGEST_VALUE - 40)}… (${value.length} characters; --output json has them all)`;

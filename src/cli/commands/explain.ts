@@ -1,4 +1,4 @@
-/** `ichor explain`: what a word of Talos or of the catalogue means, or where a value of a node's config comes from. */
+/** `ichor explain`: explains a term, or traces the origin of a value in a node's config. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

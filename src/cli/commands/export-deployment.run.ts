@@ -18,7 +18,7 @@ import { ownCommand } from '../../base/executable.ts';
 
 export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
   const given = flagsAmong(words);
-  // It refuses those whose URL is a secret.
+  // Called only to reject webhook URLs that are secrets.
   openWebhooks(
     this,
     valuesOf('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),
@@ -64,7 +64,7 @@ function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: read
   });
 }
 
-/** Their names. A mistake would otherwise show only in the log of a service that restarts. */
+/** Validates the arguments for `ichor watch`, and returns the flag names. Otherwise a typo would show up only as a crash loop. */
 function flagsAmong(words: readonly string[]): readonly string[] {
   if (words.some((word) => /:\/\/[^/]*:[^/]*@|https?:\/\/[^/]*@/.test(word)))
     throw new IchorError('invalid-input', 'an argument of `ichor watch` has a login in its URL', {

@@ -1,4 +1,4 @@
-/** `ichor export deployment`: what keeps `ichor watch` running. */
+/** `ichor export deployment`: Kubernetes manifests or a systemd unit for `ichor watch`. */
 import { buildCommand } from '@stricli/core';
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
@@ -44,7 +44,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       volume: {
         kind: 'parsed',
         parse: matching(/^[a-z\d]([a-z\d.-]{0,251}[a-z\d])?$/, 'the name of a PersistentVolumeClaim'),
-        brief: 'A ReadWriteMany PersistentVolumeClaim for copies of etcd, where `backup.to` names no bucket',
+        brief: 'A ReadWriteMany PersistentVolumeClaim for copies of etcd, if `backup.to` names no bucket',
         optional: true,
         placeholder: 'CLAIM',
       },

@@ -64,7 +64,7 @@ function textOf(feature: string, { name, use, document }: FeatureFile): string {
   return `${head.join('\n')}\n${stringify(document, { lineWidth: 0, aliasDuplicateObjects: false })}`;
 }
 
-/** A folder of a GitOps repository may hold a file of that name already. */
+/** Refuses to overwrite a file that Ichor did not write, as may exist in a GitOps repository. */
 function refuseForeign(path: string, shown: string): void {
   if (!existsSync(path) || readTextFile(path, shown).includes(MADE_BY)) return;
   throw new IchorError('refused', `${shown} is there already, and was not written by Ichor`, {

@@ -45,7 +45,7 @@ function renewed(path: string, { to = '', append }: ExportInstructionsFlags, tex
   });
 }
 
-/** A cluster that has a folder to itself owns all in it; at the root of a repository there are the file and its secrets. */
+/** The paths that the instructions apply to: the cluster's whole folder, or only its file and bundle if they are at the repository root. */
 function placeOf(cluster: Cluster, cwd: string): Pick<InstructionsRequest, 'paths' | 'folder'> {
   const file = resolve(cwd, cluster.file);
   const root = repositoryOf(dirname(file)) ?? dirname(file);

@@ -27,7 +27,7 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 export async function runExportNetboot(this: IchorContext, flags: ExportNetbootFlags): Promise<void> {
   const cluster = await requireClusterAndWarn(this, flags.file);
   const selected = selectNodes(cluster, flags.node);
-  // iPXE has no file name by serial number that every firmware spells alike; matchbox compares it as a text.
+  // Only matchbox can match by serial number. Firmware formats serials too inconsistently for iPXE file names.
   const hasSerial = ({ serial }: NodeSpec['identity']): boolean => flags.for === 'matchbox' && serial !== undefined;
   const nodes = selected.filter(
     ({ identity }) => identity.macs.length > 0 || identity.uuid !== undefined || hasSerial(identity),
@@ -86,7 +86,7 @@ interface Exported {
   readonly files: ReadonlyMap<string, string>;
   readonly folder: string;
   readonly server: string;
-  /** Nodes that nothing is served to. */
+  /** Nodes that were skipped because they cannot be identified at boot. */
   readonly left: readonly string[];
 }
 
@@ -109,16 +109,16 @@ async function warn(
   for (const { kind, path, why } of new PublicFolder(folder).withheld())
     if (kind === 'keys') say(context, `warning: ${join(flags.to, path)} ${why}: anybody who asks the server gets it`);
   if (server.startsWith('https:'))
-    say(context, `warning: ${server}: iPXE on BIOS, and what is older than 2026, does not speak HTTPS`);
+    say(context, `warning: ${server}: iPXE does not support HTTPS on BIOS, or in builds from before 2026`);
 }
 
-/** The certificate among them is public; the bundle is opened for it alone. */
+/** Kernel arguments that point to the config server. The bundle is opened only for the public CA certificate. */
 async function leadToConfig(context: IchorContext, cluster: Cluster, url: string): Promise<readonly string[]> {
   const origin = serverOrigin(url, '--config-server');
   if (origin.startsWith('http:')) {
     say(
       context,
-      `warning: ${origin} speaks without TLS: anybody who listens on the network reads the keys of the cluster`,
+      `warning: ${origin} does not use TLS: anybody who listens on the network reads the keys of the cluster`,
     );
     return configArguments(origin);
   }
@@ -134,7 +134,7 @@ async function placeFiles(folder: string, { target, files }: TargetWithFiles): P
   return target;
 }
 
-/** One address for all: what is written differs by machine, not by where it is served. */
+/** The HTTP server's URL, which must be the same for all exported nodes. */
 function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string {
   if (flags.server !== undefined) return checkedServer(flags.server, '--server');
   const named = [...new Set(nodes.flatMap(({ boot }) => boot.server ?? []))];
@@ -154,12 +154,12 @@ function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string
   );
 }
 
-/** The text itself goes into scripts and configs, and `URL` skips line breaks and takes blanks in a path. */
+/** Validates the raw text, since it goes into scripts and configs. `URL` alone would accept line breaks and spaces. */
 function checkedServer(text: string, source: string): string {
   const url = isPlainUrl(text) && URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.search === '' && url.username === '')
     return text.replace(/\/+$/, '');
-  throw new IchorError('invalid-input', `${source} ${JSON.stringify(text)} is no address of an HTTP server`, {
+  throw new IchorError('invalid-input', `${source} ${JSON.stringify(text)} is not the URL of an HTTP server`, {
     hint: 'Write http://10.0.4.2:8080: as the machines see it, with its port.',
   });
 }
@@ -170,8 +170,8 @@ function tftpOf(given: string | undefined, server: string): string {
   throw new IchorError(
     'invalid-input',
     given === undefined
-      ? `${server} names its host, and firmware is told of a TFTP server by IPv4 address only`
-      : `--tftp ${given} is no IPv4 address`,
+      ? `${server} uses a host name, but firmware needs the IPv4 address of the TFTP server`
+      : `--tftp ${given} is not an IPv4 address`,
     { hint: 'Add --tftp with the address of the TFTP server.' },
   );
 }

@@ -1,4 +1,4 @@
-/** `ichor export …`: plain machine configs, so that leaving is as easy as coming; and what programs beside Ichor need. */
+/** `ichor export …`: plain machine configs for use without Ichor, and files for other tools. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { ROUTERS, type Router } from '../../netboot/existing/reservations.ts';
 import { BALANCERS, type Balancer } from '../../render/balancer.ts';
@@ -73,7 +73,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
       tftp: {
         kind: 'parsed',
         parse: String,
-        brief: 'IPv4 address of the TFTP server, where it is not the host of --server',
+        brief: 'IPv4 address of the TFTP server, if it is not the host of --server',
         optional: true,
         placeholder: 'IP',
       },
@@ -238,7 +238,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
   ),
 });
 
-/** Without a word it is the plain configs: that is what leaving means. */
+/** The default subcommand exports plain machine configs. */
 export const exportRoutes = buildRouteMap({
   routes: { configs, netboot, reservations, balancer, feature, gitops, instructions, alerts, dashboard, deployment },
   defaultCommand: 'configs',

@@ -1,4 +1,4 @@
-/** What the imports from whole machine configs share, and `ichor import talosctl`. */
+/** `ichor import talosctl`, and the code shared by all imports of complete machine configs. */
 import { relative, resolve } from 'node:path';
 import { readConfigsFolder } from '../../app/import/folder.ts';
 import { importConfigs, type ConfigsInput } from '../../app/import/from-configs.ts';
@@ -19,7 +19,7 @@ export async function runImportConfigs(this: IchorContext, flags: ImportConfigsF
   );
 }
 
-/** For every import that has not asked the nodes. */
+/** A note for imports that do not query the nodes. */
 export const AS_WRITTEN: ImportNote = {
   kind: 'check',
   place: 'talos, image',
@@ -28,7 +28,7 @@ export const AS_WRITTEN: ImportNote = {
     'an upgrade does not rewrite a config. If `ichor plan` shows an upgrade, use `ichor import cluster`, which asks the nodes',
 };
 
-/** Writes the cluster file, and with --secrets-to the secrets; nothing, when one of them cannot be written. */
+/** Writes the cluster file and, with --secrets-to, the secrets. Checks first that both can be written. */
 export async function writeImport(
   context: IchorContext,
   flags: ImportConfigsFlags,
@@ -65,6 +65,6 @@ function bundleNote(missing: string | undefined): ImportNote {
   const reason =
     missing === undefined
       ? 'the secrets are not in the cluster file; --secrets-to takes them out of the configs as a bundle'
-      : `the cluster’s own bundle has to come here, and these configs do not hold all of it: ${missing}`;
+      : `put the cluster’s own bundle at this path, because these configs do not hold all of it: ${missing}`;
   return { kind: 'check', place: 'secrets', what: DEFAULT_SECRETS, reason };
 }

@@ -31,7 +31,7 @@ import type { ImportLiveFlags } from './import.ts';
 
 interface Running {
   readonly node: string;
-  /** Without its secrets. */
+  /** The running config, with secrets redacted. */
   readonly config: string;
   readonly talos: string;
 }
@@ -44,13 +44,13 @@ export async function runImportLive(
 ): Promise<void> {
   const running = await askNode(this, flags, node, async ({ session }): Promise<Running> => {
     const options = { signal: this.signal };
-    // A tried config may be a mistake that the node is about to drop.
+    // A config applied in try mode may be a mistake that the node is about to roll back.
     await refuseDuringTry({ name: node, session, options }, 'nothing of it is taken into the file');
     const active = await readActiveMachineConfig(session, options);
     if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };
   });
-  // It was read, and its warnings told, before the node was asked.
+  // `askNode` has already validated the file.
   const { cluster } = await loadFile(this, flags.file);
   if (cluster === undefined) throw new IchorError('invalid-input', 'the cluster file has changed meanwhile');
   const bundle = await sampleBundle(cluster.talos, this.random);
@@ -64,7 +64,7 @@ export async function runImportLive(
       this,
       chosen.length > 0
         ? `${cluster.file} was not changed.`
-        : `${node} has no setting to take that ${cluster.file} does not have.`,
+        : `${node} has no setting that is missing from ${cluster.file}.`,
     );
     if (flags.output === 'json') printJson(this, { node, file: cluster.file, settings: [] });
     return;
@@ -97,13 +97,13 @@ async function differencesOf(
   const wanted = wantedConfigs(renderAll(cluster, secrets, nodes), { cluster, secrets, ephemeral: [] });
   const own = wanted.get(running.node);
   const differences = own === undefined ? [] : await redactedDifferences(running.config, own, running.talos);
-  // A manifest beside those of the file changes none of its objects, but the file does not have it.
+  // Count an extra manifest even if it is inert, since the file lacks it.
   const counts = (one: ConfigDifference): boolean =>
     one.isInert !== true || (isOfManifest(one) && one.change === 'removed');
   return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');
 }
 
-/** A different value in the file is a change that the node has yet to get, unless it is only Talos' default. */
+/** True if the setting originated on the node. A differing value in the file is a pending change instead, unless it is only Talos' default. */
 function isMadeThere({ change, isDefault }: ConfigDifference): boolean {
   return change === 'removed' || (change === 'changed' && isDefault === true);
 }
@@ -135,7 +135,7 @@ interface Edit {
   readonly taken: readonly ConfigDifference[];
 }
 
-/** Talos merges some lists in ways of their own: what is written must come to what the node has. */
+/** Verifies that the new patches reproduce the node's values, since Talos has special merge rules for some lists. */
 async function refuseWithoutEffect(
   context: IchorContext,
   compared: Compared,

@@ -21,7 +21,7 @@ import type { ImportConfigsFlags } from './import.ts';
 export async function runImportMatchbox(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
   const folder = resolve(this.cwd, path);
   if (!existsSync(join(folder, 'groups')) || !statSync(join(folder, 'groups')).isDirectory())
-    throw new IchorError('not-found', `${path} is no data folder of matchbox: it has no groups/`, {
+    throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
       hint: otherWayFor(folder, 'matchbox') ?? 'Name the folder that matchbox has as -data-path.',
     });
   const read = readMatchbox(['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name)));
@@ -52,14 +52,14 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
   );
 }
 
-/** Said once a file: it is the cluster's keys that lie open there. */
+/** Warns once per config file that matchbox exposes the cluster's keys. */
 function servedConfigs(paths: readonly string[]): readonly ImportNote[] {
   return [...new Set(paths)].map((place) => ({
     kind: 'check',
     place,
     what: 'a machine config',
     reason:
-      'matchbox gives it to anybody who asks, with the cluster’s keys in it: take it away once the nodes are Ichor’s, and rotate the secrets',
+      'matchbox gives it to anybody who asks, with the cluster’s keys in it: remove it once Ichor manages the nodes, and rotate the secrets',
   }));
 }
 

@@ -17,13 +17,13 @@ import { namedFileOf, print, printJson, say } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 
-/** The folder of the cluster file; `otherwise` when it is printed. */
+/** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function homeOf(context: IchorContext, flags: Pick<ImportFlags, 'to'>, otherwise: string = context.cwd): string {
   const to = namedFileOf(flags.to);
   return to === undefined ? otherwise : dirname(resolve(context.cwd, to));
 }
 
-/** An import goes on without the answer, so it does not wait long. */
+/** A short timeout, since the import can continue without the factory. */
 const FACTORY_MS = 10_000;
 
 export function importTools(
@@ -47,7 +47,7 @@ export function importTools(
   };
 }
 
-/** For a file that was made without machine configs. */
+/** Checks and reports a cluster file that was drafted without machine configs. */
 export async function reportDraft(
   context: IchorContext,
   flags: ImportFlags,
@@ -87,12 +87,12 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   }
 }
 
-/** The last step, after everything is printed: scripts see by the exit code that the file is not ready. */
+/** Exits with 1 if the new file has errors. Call this after all output. */
 export function endImport({ findings }: Pick<ImportReport, 'findings'>): void {
   if (findings.length > 0) throw new Exit(1);
 }
 
-/** Everything but the cluster file: an ordinary word in it can also be somebody's password. */
+/** Redacts everything except the cluster file, which would be corrupted if a password matched an ordinary word. */
 function redacted({ text, secrets, ...rest }: ImportReport): ImportReport {
   const { notes, differences, findings, notCompared } = rest;
   const { redact } = createRedactor(secrets);
@@ -124,7 +124,7 @@ export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags):
   if (secrets.length === 0 || flags.reveal) return;
   const list = secrets.map(({ place, what }) => `\n  ${place}: ${what}`).join('');
   throw new IchorError('refused', `values from encrypted files would be unencrypted in the cluster file:${list}`, {
-    hint: 'If they are no secrets, repeat it with --reveal; else move them out of the patches first, into a feature that takes a reference.',
+    hint: 'If they are not secret, run the command again with --reveal. Otherwise move them out of the patches first, into a feature that takes a reference.',
   });
 }
 
@@ -170,7 +170,7 @@ function errorLine({ rule, message, hint, where }: ImportReport['findings'][numb
   return `  ${where.file}:${where.line}: ${message} [${rule}]${hint === undefined ? '' : `\n    ${hint}`}`;
 }
 
-/** Prints each reason once, after all that it applies to. */
+/** Groups notes by reason, so that each reason is printed once. */
 function noteLines(notes: readonly ImportNote[]): readonly string[] {
   const byReason = new Map<string, Map<string, Set<string>>>();
   for (const { place, what, reason } of notes) {

@@ -15,7 +15,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 
-/** Bundles hold only the bundle's own keys. */
+/** The file for secrets that are not part of the bundle format. */
 export const VARIABLES_FILE = 'variables.sops.yaml';
 
 export function variablesFile(bundle: string): string {
@@ -33,7 +33,7 @@ export interface SecretsTarget {
   readonly age: readonly string[] | undefined;
 }
 
-/** Before anything is read or written. */
+/** Throws if the secrets file exists or cannot be encrypted. Call this before starting the import. */
 export async function refuseUnprotected(context: IchorContext, target: SecretsTarget): Promise<void> {
   await ruleFor(context, target);
   if (existsSync(resolve(context.cwd, target.file))) throw existsAlready(target.file);
@@ -63,7 +63,7 @@ export async function canEncrypt(context: IchorContext, { file, age }: SecretsTa
   return age !== undefined || (await findCreationRule(resolve(context.cwd, file), readOptionalFile)) !== undefined;
 }
 
-/** Without a bundle beside them. */
+/** Writes only the variables file, without a bundle. */
 export async function writeVariables(
   context: IchorContext,
   target: SecretsTarget,
@@ -94,7 +94,7 @@ async function encrypted(
   const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
   if (!createRedactor(variables.map(({ value = '' }) => value)).holdsSecret(text)) return text;
   throw new IchorError('refused', `the rule in .sops.yaml for ${file} would leave secrets of it in the clear`, {
-    hint: 'Let it encrypt everything: remove encrypted_regex and its like there.',
+    hint: 'Remove encrypted_regex and similar keys from the rule, so that it encrypts everything.',
   });
 }
 
@@ -109,6 +109,6 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
 
 function existsAlready(file: string): IchorError {
   return new IchorError('refused', `${file} exists already`, {
-    hint: 'Nothing is written over secrets that are there: move it away, or import into another folder.',
+    hint: 'Ichor never overwrites secrets. Move the file away, or import into another folder.',
   });
 }

@@ -118,7 +118,7 @@ function talconfigOf(context: IchorContext, path: string): string {
   });
 }
 
-/** Named on the command line, hence meant: one that is not there is an error, where talhelper passes over it. */
+/** Resolves files given on the command line. Unlike in talhelper, a missing file is an error. */
 function namedFiles(context: IchorContext, names: readonly string[] | undefined): readonly string[] | undefined {
   return names?.map((name) => {
     const path = resolve(context.cwd, name);
@@ -140,7 +140,7 @@ interface Opened {
   readonly folder: string;
 }
 
-/** The project's own when it can be opened here, else one that is thrown away: comparing needs the same on both sides, no more. */
+/** Opens the project's bundle, or generates a throwaway one. The comparison only needs the same bundle on both sides. */
 async function bundleOf(context: IchorContext, { project, folder }: Opened): Promise<SecretsBundle> {
   const sources = createSystemSources({ folder, env: context.env, signal: context.signal });
   if (project.secrets !== undefined) {
@@ -170,7 +170,7 @@ interface Compared {
   readonly bundle: SecretsBundle;
 }
 
-/** Renders what was written, and holds it against what talhelper makes. */
+/** Renders the imported cluster, and compares it with talhelper's output. */
 function differencesOf(cluster: Cluster, { project, imported, bundle }: Compared): readonly ConfigDifference[] {
   const features = [
     ...samplesFor(cluster).filter(({ name }) => name !== VARIABLES),

@@ -13,7 +13,7 @@ export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, 
   refuseExisting(this, flags);
   const home = homeOf(this, flags, dirname(file));
   const target = { file: relative(this.cwd, resolve(home, VARIABLES_FILE)), age: flags.age };
-  // A cluster file that is only printed gets no file beside it.
+  // Write no variables file if the cluster file is only printed.
   const variables =
     namedFileOf(flags.to) !== undefined && (await canEncrypt(this, target)) ? VARIABLES_FILE : undefined;
   const { identities } = createSystemSources({ folder: dirname(file), env: this.env, signal: this.signal });

@@ -1,4 +1,4 @@
-/** `ichor import …`: a cluster file out of what other tools keep. */
+/** `ichor import …`: creates a cluster file from a running cluster or another tool's project. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

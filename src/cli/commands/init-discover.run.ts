@@ -50,7 +50,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);
 }
 
-/** Everything that can be refused is refused before the scan. */
+/** Validates the flags before the scan starts, and returns the subnet. */
 function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }: InitFlags): string {
   const wrong = (message: string, hint: string): IchorError => new IchorError('invalid-input', message, { hint });
   if (subnet === undefined)
@@ -142,7 +142,7 @@ async function reviewUntilSound(
   }
 }
 
-/** For `--age`, else by the `.sops.yaml` above the file, else for the user's own key. */
+/** Encrypts the new bundle for the `--age` recipients, falling back to `.sops.yaml` and then to the user's own key. */
 async function writeSecrets(
   context: IchorContext,
   path: string,

@@ -39,7 +39,7 @@ export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags):
   }
   const paths = kubeconfigPaths(this.env, flags.to).map((path) => resolve(this.cwd, path));
   const conflict = conflictHandling(this, flags, { api: 'Kubernetes', cluster });
-  // First, since it may be refused: the others alone would be of no use.
+  // Merge the main context first, so that nothing is written if it is refused.
   reportMerged(this, flags, await mergeKubeconfigFiles(entry, { paths, activate: true, ...conflict }));
   for (const other of others) await mergeKubeconfigFiles(other, { paths, activate: false, ...conflict });
   if (others.length > 0 && flags.output === 'text')
@@ -65,7 +65,7 @@ export async function runTalosconfig(this: IchorContext, flags: ClientConfigFlag
   );
 }
 
-/** Each at its own API server, with the same certificate. */
+/** One entry per control plane's API server, all with the same certificate. */
 function controlPlaneEntries(cluster: Cluster, entry: KubeconfigEntry): readonly KubeconfigEntry[] {
   return controlPlanes(cluster).flatMap((node) => {
     const ip = wantedIp(node);
@@ -97,7 +97,7 @@ function lifetimeOf(flags: ClientConfigFlags, context: IchorContext) {
   };
 }
 
-/** Node addresses, never the VIP: it is gone when it is needed most. */
+/** Uses node addresses, because the VIP is unavailable while etcd is down. */
 function endpointsOf(cluster: Cluster): readonly string[] {
   return controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
 }

@@ -1,4 +1,4 @@
-/** `ichor logs`: what a service or container of a node writes. */
+/** `ichor logs`: prints the log of a node's service or container. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
@@ -11,7 +11,7 @@ export interface LogsFlags extends FileFlags, OutputFlags, WorldFlags {
   readonly tail?: number;
 }
 
-/** For the streams of a node. */
+/** Flags shared by `logs`, `dmesg` and `events`. */
 export const followFlags = {
   follow: { kind: 'boolean', brief: 'Keep printing new lines until stopped', default: false },
   tail: {

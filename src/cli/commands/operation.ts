@@ -1,4 +1,4 @@
-/** What the commands that run an operation share: their flags, and the way to the runner. */
+/** Shared flags and loader for commands that run an operation. */
 import type { Operation } from '../../lifecycle/core/index.ts';
 import type { Operations } from '../../lifecycle/subjects.ts';
 import type { IchorContext } from '../context.ts';
@@ -34,7 +34,7 @@ export const operationFlags = {
   ...outputFlag,
 } as const;
 
-/** For commands whose reboots and upgrades take a mode. */
+/** The operation flags plus --reboot-mode. */
 export const rebootingFlags = {
   ...operationFlags,
   rebootMode: {

@@ -61,14 +61,14 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
     });
 }
 
-/** The file's version counts, unless it is not what decides. */
+/** Returns `version` if it is newer than the file's version, or than the running version if the file does not control it. */
 function ifNewer({ file, running, fallback, unwritable }: Component, version: string | undefined): string | undefined {
   const order = unwritable === undefined ? [file, running[0], fallback] : [running[0], file];
   const present = order.find((one) => one !== undefined && isExact(one));
   return version !== undefined && present !== undefined && compare(version, present) > 0 ? version : undefined;
 }
 
-/** The other columns are useful without the cluster or its secrets, for example in CI. */
+/** Tolerates an unreachable cluster or missing secrets, since the other columns are still useful, for example in CI. */
 async function observe(
   context: IchorContext,
   way: { readonly cluster: Cluster; readonly surroundings: Surroundings; readonly at: OutdatedFlags['at'] },

@@ -49,7 +49,7 @@ test('changes become steps, what is taken out of the file goes, and the exit cod
 
   expect(code).toBe(2);
   expect(stdout).toContain('change the network of w-1: ');
-  expect(stdout).toContain('pods, budgets, storage');
+  expect(stdout).toContain('pods, disruption budgets, storage');
   expect(stdout).toContain('without machine.sysctls.vm.swappiness, machine.sysctls.vm.max_map_count = 262144');
 });
 

@@ -38,7 +38,7 @@ const NOT_LOOKED_AT = {
   severity: 'notice',
   rule: 'drain-unknown',
   message:
-    'pods, budgets, storage and configs that are stored for a next boot were not looked at: the plan against the cluster names what would block a drain',
+    'pods, disruption budgets, storage and staged configs were not checked: plan against the cluster to see what would block a drain',
 } as const;
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
@@ -101,7 +101,7 @@ function configsOf(context: IchorContext, cluster: Cluster, bundle: SecretsBundl
   return wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
 }
 
-/** As if all nodes ran what the file said then. */
+/** Builds an observation in which all nodes run the `--since` revision. */
 async function earlierRevision(
   context: IchorContext,
   { file, since = '' }: PlanFlags,
@@ -126,14 +126,14 @@ async function earlierRevision(
   };
 }
 
-/** Without a revision, the file as it is now. */
+/** Loads the cluster file at a Git revision, or from the working copy if none is given. */
 function loadAt(context: IchorContext, file: string | undefined, revision: string | undefined): Promise<LoadResult> {
   return revision === undefined
     ? loadFile(context, file)
     : loadFile(context, file, (_, named) => textAt(context, revision, named));
 }
 
-/** Undefined where the revision does not have the file. */
+/** Returns undefined if the file does not exist at that revision. */
 function textAt({ cwd }: IchorContext, revision: string, path: string): string | undefined {
   const git = (...args: readonly string[]): ReturnType<typeof spawnSync> =>
     spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 });

@@ -67,11 +67,11 @@ export interface MadePlan {
   readonly observation: Observation;
   readonly plan: Plan;
   readonly secrets: 'bundle' | 'throwaway' | 'not compared';
-  /** Places of secrets, which were not compared. */
+  /** Paths of secret fields that were not compared. */
   readonly notCompared?: readonly string[];
 }
 
-/** Ends the command with the exit code that the plan gives. */
+/** Prints the plan, and exits with the matching code. */
 export function tellPlan(context: IchorContext, flags: PlanFlags, made: MadePlan): void {
   const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared } = made;
@@ -101,7 +101,7 @@ function notComparedText(places: readonly string[]): string {
   return `Not compared, since they are secret or may be: ${places.map((place) => `\`${place}\``).join(', ')}.`;
 }
 
-/** When no node answers, the plan does not show what is pending, and one that leaves nodes out is not empty. */
+/** Chooses the exit code. An empty plan is not a success if no node answered or errors excluded nodes. */
 function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
     powerOnStep.among(plan.steps).some((step) => step.node === node);
@@ -127,7 +127,7 @@ function sayThrowaway(context: IchorContext, cluster: Cluster): void {
   );
 }
 
-/** Machines that a person must boot; Ichor switches on those that it makes. */
+/** Machines that a person must boot. Ichor starts the VMs that it creates. */
 function awaitedIn({ steps }: Plan): ReadonlySet<string> {
   return new Set(
     steps.flatMap(({ kind, node, waitsFor }) => (kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [])),

@@ -54,7 +54,7 @@ export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags
   if (failures[0] !== undefined) throw new Exit(ERROR_CODES[failures[0].code].exit);
 }
 
-/** What a device says of another machine is a failure, and no state of this node. */
+/** Treats a report about a different machine as a failure, not as this node's power state. */
 function statusOf(cluster: Cluster, spec: NodeSpec, reports: readonly MethodReport[]) {
   const methods = reports.map((report): MethodReport => {
     const wrong = whyMiswired({ spec, specs: cluster.nodes, observation: UNOBSERVED }, [report]);

@@ -32,7 +32,7 @@ const cutFlags = {
 } as const;
 
 const GUARDS =
-  'A node that runs is drained first, and the command is refused if etcd would lose its majority or the device controls another machine.';
+  'A node that runs is drained first, and the command is refused if etcd would lose quorum or the device controls another machine.';
 
 const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   loader: async () => (await import('./power-status.run.ts')).runPowerStatus,

@@ -1,4 +1,4 @@
-/** `ichor reboot`, `ichor rollback` and `ichor shutdown`: a node goes away because you ask for it, and only when the others can spare it. */
+/** `ichor reboot`, `ichor rollback` and `ichor shutdown`: take a node down if the cluster can spare it. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

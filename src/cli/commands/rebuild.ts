@@ -1,4 +1,4 @@
-/** `ichor rebuild` and `ichor destroy`: the machines of a cluster are wiped, with and without a new cluster afterwards. */
+/** `ichor rebuild` and `ichor destroy`: both wipe the machines, and `rebuild` then recreates the cluster. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

@@ -1,4 +1,4 @@
-/** `ichor recover`: etcd after its majority is lost for good. */
+/** `ichor recover`: recovers etcd after a permanent loss of quorum. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

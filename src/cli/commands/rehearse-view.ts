@@ -16,11 +16,14 @@ interface Rehearsal {
   readonly bundle: SecretsBundle;
 }
 
-/** Both in real time. */
+/** The poll interval and timeout, in real time. */
 const INTERVAL_MS = 1_500;
 const PATIENCE_MS = 2 * 60_000;
 
-/** A bring-up takes seconds here, so on a terminal it starts when the page is open. The view stays until the command is stopped. */
+/**
+ * Runs the rehearsal with the web view, which stays up until the command stops. On a terminal, waits for the page to be opened, since a
+ * simulated bring-up takes only seconds.
+ */
 export async function inView(
   context: IchorContext,
   { cluster, worldFile, clock, speed, bundle }: Rehearsal,

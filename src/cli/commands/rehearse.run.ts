@@ -61,7 +61,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   try {
     const installCni = (): void => simulator.simulation.installCni();
     const { clock } = simulator.simulation;
-    // A rehearsal must never need or touch the real ones.
+    // A rehearsal never uses the real secrets.
     const bundle = await throwawayBundle(context, cluster.talos);
     const stage = { cluster, worldFile, clock, bundle, installCni };
     const run = async (): Promise<number> => {
@@ -95,11 +95,11 @@ interface Stage {
   readonly worldFile: string;
   readonly clock: Clock;
   readonly bundle: SecretsBundle;
-  /** Does the work of the owner or GitOps on a real cluster whose spec has `cni: none`. */
+  /** Installs a CNI, as the user or GitOps would on a real cluster with `cni: none`. */
   installCni(): void;
 }
 
-/** For pods to come up after the CNI was installed. */
+/** Timeout for pods to start after the CNI is installed. */
 const CNI_PATIENCE_MS = 5 * 60_000;
 
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage): Promise<number> {
@@ -138,7 +138,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     if (result.exit === 130) return result.exit;
     if (result.exit === 0) await waitForCni(context, lifecycle, stage);
     const { observation, conditions, causes } = await lifecycle.status(context.signal);
-    // One line, as the events before it are.
+    // Print a single JSON line, like the preceding events.
     if (flags.output === 'json')
       context.process.stdout.write(
         `${JSON.stringify({ v: 1, kind: 'status', observation: published(observation), conditions }, jsonValue)}\n`,
@@ -185,14 +185,14 @@ export interface Outcome {
   readonly message?: string;
 }
 
-/** A cluster that came up with something wrong in it is no success. */
+/** Fails the rehearsal if the run succeeded but a health check failed. */
 export function outcomeOf(exit: number, conditions: readonly Condition[]): Outcome {
   const failed = conditions.filter(({ state }) => state === 'failed');
   if (exit !== 0 || failed.length === 0) return { exit };
   return { exit: 3, message: `not done: ${failed.map(({ title }) => title).join('; ')} (the lines with ✗)` };
 }
 
-/** Whether pods cannot run yet. What hardware and features wait for (a device plugin, an operator) no CNI brings. */
+/** True if pods cannot run yet. Ignores hardware and feature checks, which wait for device plugins or operators instead of a CNI. */
 export function lacksCni(cluster: Pick<Cluster, 'network'>, conditions: readonly Condition[]): boolean {
   return (
     cluster.network.cni.kind !== 'flannel' &&
@@ -200,7 +200,7 @@ export function lacksCni(cluster: Pick<Cluster, 'network'>, conditions: readonly
   );
 }
 
-/** With `cni: none` the run ends with nodes that wait for one. It is put in from outside, and said to be. */
+/** With `cni: none`, installs a simulated CNI, says so, and waits for the nodes. */
 async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: Stage): Promise<void> {
   const { clock, installCni } = stage;
   const isWaiting = async (): Promise<boolean> =>
@@ -224,14 +224,14 @@ function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: Rehe
   );
 }
 
-/** Names the number of machines that do not exist yet. */
+/** Describes how many VMs will be created. */
 function madeText({ nodes }: Cluster): string {
   const made = nodes.filter(({ proxmox }) => proxmox?.api !== undefined).length;
   if (made === 0) return '';
   return `; ${made === nodes.length ? 'all' : made} of them are virtual, and made on a simulated Proxmox VE first`;
 }
 
-/** These machines are off at first, as new ones are. */
+/** The machines that Ichor can power on. They start powered off, like new hardware. */
 function startedByIchor({ nodes }: Cluster): readonly string[] {
   const starts = ({ power, identity, proxmox }: NodeSpec): boolean => {
     if (power === undefined || proxmox?.api !== undefined) return false;

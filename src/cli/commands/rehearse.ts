@@ -1,4 +1,4 @@
-/** `ichor rehearse`: brings this very file up on simulated machines. */
+/** `ichor rehearse`: brings the cluster file up on simulated machines. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

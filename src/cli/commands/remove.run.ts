@@ -23,7 +23,7 @@ export async function runRemove(this: IchorContext, flags: RemoveFlags, node: st
   if (isNamed && !flags.dryRun) await leaveFile(context, flags, cluster, node);
 }
 
-/** While the file has it, the next `ichor apply` brings it back. */
+/** Removes the node from the file, or reminds the user to. Otherwise the next `ichor apply` would add it again. */
 async function leaveFile(context: IchorContext, { edit }: RemoveFlags, cluster: Cluster, node: string): Promise<void> {
   const where = cluster.originOf(['nodes', node])?.where;
   const place = where === undefined ? cluster.file : `${where.file}:${where.line}`;

@@ -44,7 +44,7 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
   print(this, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
 }
 
-/** One node after the other, with its findings; errors that Talos would refuse are reported once at the end. */
+/** Renders nodes one at a time and prints their warnings. Validation errors are reported together at the end. */
 async function* configsOf(
   context: IchorContext,
   cluster: Cluster,
@@ -69,7 +69,7 @@ async function* configsOf(
       config: flags.annotate ? annotate(config, replay(renderInput(cluster, node, opened))) : config,
     };
   }
-  // Loaded only now, because it loads the whole validation. When it refuses, the caller uses none of the configs.
+  // Imported late, because validation is a large module. If validation fails, the caller discards all configs.
   const { verifySome } = await import('../../app/project/verify.ts');
   refuseBroken(context, cluster, verifySome(cluster, looked, opened), OTHER_WAY);
 }

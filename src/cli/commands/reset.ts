@@ -1,4 +1,4 @@
-/** `ichor reset`: disks and volumes of a node are wiped, each by its name. */
+/** `ichor reset`: wipes a node, or the named disks and volumes. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

@@ -40,7 +40,7 @@ export async function runRestore(this: IchorContext, flags: RestoreFlags, locati
   });
 }
 
-/** Resolves with the cluster file. */
+/** Unpacks the backup's files, and returns the cluster file's path. */
 async function unpackFiles(
   context: IchorContext,
   { path }: StoredDatabase,
@@ -61,7 +61,7 @@ async function unpackFiles(
   return file;
 }
 
-/** Only for the cluster that the backup is of: another one's keys would look like this one's from then on. */
+/** Unpacks the bundle only if the cluster names match, so that another cluster's keys are not adopted by mistake. */
 async function unpackBundle(context: IchorContext, cluster: Cluster, archive: Archive | undefined): Promise<void> {
   const bundle = archive?.files.find(({ path }) => path === archive.manifest.bundle);
   if (bundle === undefined || archive?.manifest.cluster !== cluster.name) return;

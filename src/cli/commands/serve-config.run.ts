@@ -51,7 +51,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   }
 }
 
-/** By which name or address its certificate has to hold. */
+/** The host name or address that the server's certificate must cover. */
 function calledHost({ url, insecureHttp }: ServeConfigFlags, listening: string): string {
   if (url === undefined) {
     if (listening !== '0.0.0.0' && listening !== '::') return listening;
@@ -73,7 +73,7 @@ interface Introduction {
   readonly time: number;
 }
 
-/** The arguments are data: they go where the machines boot from. */
+/** Prints the kernel arguments to stdout, for use in the boot configuration. */
 function introduce(context: IchorContext, flags: ServeConfigFlags, introduction: Introduction): void {
   const { url, listen, authority, time } = introduction;
   const kernelArguments = configArguments(url, flags.insecureHttp ? undefined : authority);

@@ -1,4 +1,4 @@
-/** The orders that a person types into the terminal of `ichor serve config` and `ichor serve netboot`. */
+/** The interactive commands of `ichor serve config` and `ichor serve netboot`. */
 import { createInterface } from 'node:readline';
 import { nodesToArm } from '../../app/netboot/arming.ts';
 import type { ClusterSource } from '../../app/netboot/host.ts';
@@ -12,10 +12,10 @@ import { renderBoots } from '../terminal/boots.ts';
 import { parseConfigOrder } from '../terminal/config-orders.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
-/** Carries out a line, and returns the answer to print, if there is one. */
+/** Executes an input line, and returns the reply to print, if any. */
 type Obey = (line: string) => Promise<string | undefined>;
 
-/** Listens until the command is stopped. Lines run in order, so `boot` also takes back a `reinstall` that is still being checked. */
+/** Reads commands until stopped. They run in order, so `boot` can cancel a `reinstall` that is still being checked. */
 export function listenToTerminal(context: IchorContext, obey: Obey): void {
   const lines = createInterface({ input: process.stdin });
   let previous: Promise<unknown> = Promise.resolve();

@@ -1,4 +1,4 @@
-/** `ichor serve …`: what machines ask for when they boot from the network. */
+/** `ichor serve …`: the boot server and the config server. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { IchorError } from '../../base/errors.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
@@ -170,7 +170,7 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
 
 export const serveRoutes = buildRouteMap({ routes: { config, netboot }, docs: docsOf(BRIEFS.serve) });
 
-/** `30m`, `1h30m`, as Talos writes durations; in milliseconds. */
+/** Parses a Talos duration such as `30m` or `1h30m` into milliseconds. */
 function parseWindow(text: string): number {
   const ms = Number((parseDuration(text) ?? 0n) / 1_000_000n);
   if (ms > 0) return ms;

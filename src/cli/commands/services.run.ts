@@ -17,7 +17,7 @@ export async function runServices(
 ): Promise<void> {
   const options = { signal: this.signal };
   const [all, stated] = await askNode(this, flags, node, ({ session }) =>
-    // The list is worth showing also where the node tells nothing else.
+    // Show the services even if the node's problems cannot be read.
     Promise.all([session.serviceList(options), readNodeProblems(session, options).catch(() => [])]),
   );
   const problems = stated

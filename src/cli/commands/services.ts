@@ -1,4 +1,4 @@
-/** `ichor services`: the services of a node, and what became of one. */
+/** `ichor services`: lists a node's services, or shows the history of one. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

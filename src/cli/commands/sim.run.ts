@@ -85,7 +85,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
         : say(this, `console of ${machine}: ${line}`),
   });
   try {
-    // A simulation that was killed has left its records, and these machines are new.
+    // Remove any state that a killed simulation left behind.
     await rm(simulatedState(worldFile), { recursive: true, force: true });
     announce(this, flags, { file, machines: simulator.simulation.inspect(), proxmox });
     if (flags.control) listen(this, simulator.simulation);
@@ -138,10 +138,7 @@ function announce(context: IchorContext, flags: SimFlags, { file, machines, prox
   );
 }
 
-/**
- * Reads the current file each time: users change it while the simulation runs, and then machines pull images that were not known when they
- * were switched on.
- */
+/** Rereads the cluster file each time, since the user may add images while the simulation runs. */
 async function contentOf(
   context: IchorContext,
   file: string,
@@ -159,7 +156,7 @@ interface Used {
   readonly holds: readonly string[];
 }
 
-/** A disk with Talos on it has the config of another cluster of the same shape: its keys are made here and thrown away. */
+/** Puts the `--holds` data on the disks. A `talos` disk gets this file's config with throwaway keys, so it looks like another cluster's. */
 async function usedBefore(
   context: IchorContext,
   { cluster, machines, holds }: Used,
@@ -176,7 +173,7 @@ async function usedBefore(
   return withHoldings(machines, holds, (machine) => configs.get(machine)?.config);
 }
 
-/** Answers commands and reports each call that a fault affects; the end of the input changes nothing. */
+/** Handles control commands from stdin, and reports each call that a fault affects. The simulation continues after EOF. */
 function listen(context: IchorContext, simulation: Simulation): void {
   const tell = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
   simulation.faults.onHit((hit) => tell({ v: 1, hit }));

@@ -1,4 +1,4 @@
-/** `ichor sim`: the simulated machines by themselves, until stopped. */
+/** `ichor sim`: runs simulated machines until stopped. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

@@ -49,7 +49,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         exit = await look();
       }
     } catch (reason) {
-      // Watching ends by being stopped, also in the middle of a look: that is no failure.
+      // An interrupt is the normal way to end --watch, even during a poll.
       if (!this.signal.aborted) throw reason;
     }
     if (exit !== 0) throw new Exit(exit);
@@ -64,7 +64,7 @@ interface Shown {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
-  /** The history at the boot servers on this computer. */
+  /** The network boot history that the boot servers recorded. */
   readonly boots: Timelines;
 }
 
@@ -89,7 +89,7 @@ async function show(
   const ofNodes = new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node)));
   if (flags.output === 'json') {
     const shown = { observation: seen, conditions, causes, ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }) };
-    // With --watch one document a line, so that a reader can follow.
+    // With --watch, print one JSON document per line.
     if (flags.watch) context.process.stdout.write(`${JSON.stringify({ v: 1, ...shown }, jsonValue)}\n`);
     else printJson(context, shown);
   } else {
@@ -109,7 +109,7 @@ async function show(
   return isHealthy({ conditions, causes }) ? 0 : 3;
 }
 
-/** A start of last week says nothing of today. */
+/** Older network boots are not shown. */
 const RECENT_MS = 24 * 3_600_000;
 
 /** Machines that asked a boot server lately and do not answer as nodes of the cluster. */

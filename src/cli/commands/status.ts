@@ -1,4 +1,4 @@
-/** `ichor status`: what the cluster is right now, as its machines say. */
+/** `ichor status`: shows the cluster's current state. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';

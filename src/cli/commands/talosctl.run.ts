@@ -33,7 +33,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const address = known ?? (await findAddress(this, { cluster, bundle, surroundings }, node));
   await refuseWhileTrying(this, { bundle, surroundings, node, address });
   for (const other of nodesNamedIn(args, cluster)) await refuseWhileTrying(this, { bundle, surroundings, ...other });
-  // Only control planes forward calls. One that is meant itself needs no other.
+  // Reach a control plane directly, and a worker through the control planes, which forward calls.
   const endpoints = spec?.role === 'controlplane' ? [address] : planesOf(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
   const context = await createTalosContext(bundle, { ...briefLifetime(this), endpoints, nodes: [address] });
@@ -58,7 +58,7 @@ export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...arg
   await runRealProgram(withForcedProxy(this), { program: 'kubectl', args, config: renderKubeconfig(entry) });
 }
 
-/** The two programs know only `HTTPS_PROXY`, and talosctl has no `socks5h`. */
+/** Translates `ICHOR_PROXY` for talosctl and kubectl, which read only `HTTPS_PROXY`. talosctl does not support `socks5h`. */
 function withForcedProxy(context: IchorContext): IchorContext {
   const forced = context.env['ICHOR_PROXY'] ?? '';
   if (forced === '') return context;
@@ -73,7 +73,10 @@ interface AskedPlace {
   readonly address: string;
 }
 
-/** A patch, or a dry run, would make a config stay that the node only tries. One that does not answer gets nothing from talosctl either. */
+/**
+ * Refuses while the node runs a config in try mode, since a patch or dry run would make that config permanent. An unreachable node is ignored:
+ * talosctl cannot reach it either.
+ */
 async function refuseWhileTrying(
   context: IchorContext,
   { bundle, surroundings: { clock, dialer }, node, address }: AskedPlace,
@@ -90,7 +93,7 @@ async function refuseWhileTrying(
   }
 }
 
-/** Of a node whose address the file does not say. */
+/** Searches for a node that has no address in the cluster file. */
 async function findAddress(
   context: IchorContext,
   parts: { readonly cluster: Cluster; readonly bundle: SecretsBundle; readonly surroundings: Surroundings },
@@ -105,7 +108,7 @@ async function findAddress(
   }
 }
 
-/** The endpoint; if nothing listens there (a VIP without an owner, a load balancer that is down), a control plane that answers. */
+/** Returns the cluster endpoint, or a reachable control plane if the VIP or load balancer is down. */
 async function findServer(
   { signal }: IchorContext,
   { endpoint, ...cluster }: Cluster,

@@ -1,4 +1,4 @@
-/** `ichor talosctl` and `ichor kubectl`: the real programs, for what Ichor does not have. */
+/** `ichor talosctl` and `ichor kubectl`: run these tools with the cluster's credentials. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

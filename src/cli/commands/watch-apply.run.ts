@@ -1,4 +1,4 @@
-/** Makes the source and the actor that the flags of `watch-apply.ts` ask for. */
+/** Creates the Git source and the applier for the flags in `watch-apply.ts`. */
 import { resolve } from 'node:path';
 import { createApplier } from '../../app/gitops/applier.ts';
 import { attempt } from '../../app/gitops/attempt.ts';
@@ -10,7 +10,7 @@ import { IchorError } from '../../base/errors.ts';
 import { isFolder } from '../../base/text-file.ts';
 import type { UnattendedFlags } from './watch-apply.ts';
 
-/** As `Watch.open`. */
+/** Calls `Watch.open` with the source and actors that the flags select. */
 export async function openWatch(
   host: Host,
   flags: UnattendedFlags & { readonly webhook?: readonly string[] },
@@ -22,7 +22,7 @@ export async function openWatch(
     allowsExec: flags.allowExec,
     paths: (flags.allowPath ?? []).map((path) => resolve(host.cwd, path)),
   };
-  // A webhook's URL is often its password, which no file from Git may read.
+  // Hide webhook variables from files in Git, since a webhook's URL is often a secret.
   const hidden = (flags.webhook ?? []).map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
   const env = Object.fromEntries(Object.entries(host.env).filter(([name]) => !hidden.includes(name)));
   const { stateFolder } = options.surroundings;

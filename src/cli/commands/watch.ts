@@ -1,4 +1,4 @@
-/** `ichor watch`: a service that looks at clusters again and again. */
+/** `ichor watch`: a service that polls clusters. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
@@ -31,14 +31,14 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       interval: {
         kind: 'parsed',
         parse: parseInterval,
-        brief: 'The pause between two looks at a cluster',
+        brief: 'The pause between two polls of a cluster',
         default: '30',
         placeholder: 'SECONDS',
       },
       timeout: {
         kind: 'parsed',
         parse: parseInterval,
-        brief: 'A look that takes longer fails',
+        brief: 'The time limit for one poll',
         default: '300',
         placeholder: 'SECONDS',
       },

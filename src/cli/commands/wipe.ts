@@ -1,4 +1,4 @@
-/** `ichor wipe`: one volume of one node, made anew and empty. */
+/** `ichor wipe`: erases and recreates one volume of a node. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

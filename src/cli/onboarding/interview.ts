@@ -93,7 +93,7 @@ async function changeNode(
   return { machine, role, name, address, disk, hardware };
 }
 
-/** `exempt` is an answer that needs no test. */
+/** Prompts until the user enters an unused IP. The `exempt` answer is accepted without checks. */
 async function askAddress(
   interview: Interview,
   question: string,
@@ -108,7 +108,7 @@ async function askAddress(
   }
 }
 
-/** Empty where one control plane needs none. */
+/** Proposes an unused address as the VIP. Empty if there is only one control plane or no free candidate. */
 async function silentVip({ isInUse }: Interview, proposal: ClusterProposal): Promise<string> {
   if (proposal.nodes.filter(({ role }) => role === 'controlplane').length < 2) return '';
   for (const ip of vipCandidates(proposal)) if (!(await isInUse(ip))) return ip;

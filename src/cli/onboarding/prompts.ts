@@ -1,4 +1,4 @@
-/** Questions in the terminal. Ctrl-C ends the command, and text from machines cannot steer the terminal. */
+/** Terminal prompts. Ctrl-C ends the command, and control characters in machine text are escaped. */
 import { select, text } from '@clack/prompts';
 import { IchorError } from '../../base/errors.ts';
 import { safeText } from '../terminal/safe-text.ts';

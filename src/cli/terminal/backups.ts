@@ -1,4 +1,4 @@
-/** Backups for people: a new one, a list, what one holds, and a rehearsal. */
+/** Formats backup results, lists, summaries and rehearsals. */
 import type { PrunedBackup } from '../../app/backups/prune-backups.ts';
 import type { Rehearsal } from '../../app/backups/rehearse-restore.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
@@ -8,7 +8,7 @@ import { decimalSize } from '../../base/byte-size.ts';
 import { counted } from '../../base/plural.ts';
 import { renderTable } from './table.ts';
 
-/** What may be printed of a verified backup: no file and no value of it. */
+/** A printable summary of a verified backup, without file contents or secret values. */
 export function summaryOf(location: string, look: WholeDatabase) {
   const { archive, contents, takenAt, revision, sizeBytes, hasChecksum, isEncrypted = false } = look;
   const { cluster, talos, files = [], notIncluded = [] } = archive?.manifest ?? {};

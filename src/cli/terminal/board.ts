@@ -1,4 +1,4 @@
-/** The board of a run: a row for each node, also for those that wait, with what it does and since when. No reason is cut off. */
+/** Renders the progress board: one row per node, with its activity and elapsed time. Long messages are wrapped, not truncated. */
 import { renderDuration, roughDuration } from '../../base/duration.ts';
 import type { Colours } from '../output.ts';
 import { nodeNames } from '../../base/node-names.ts';
@@ -8,7 +8,7 @@ import { breakWords } from './rows.ts';
 import { safeText } from './safe-text.ts';
 
 export interface View {
-  /** By the run's clock, milliseconds since the epoch. */
+  /** The current time on the run's clock, in epoch milliseconds. */
   readonly now: number;
   readonly columns: number;
   readonly rows: number;
@@ -17,10 +17,10 @@ export interface View {
 
 /** `59 min 59 s` and the gap before it. */
 const CLOCK_WIDTH = 13;
-/** With less room for the text, the clocks are left out. */
+/** The minimum text width. Below it, elapsed times are hidden. */
 const LEAST_TEXT = 20;
 
-/** Fewer lines than `rows`, each shorter than `columns`: one that wraps or scrolls away would be left behind by the next redraw. */
+/** The result always fits the terminal, since a line that wraps or scrolls would survive the next redraw. */
 export function renderBoard(progress: Progress, view: View): readonly string[] {
   if (progress.beganAt === undefined) return [];
   const room = Math.max(1, view.rows - 2);
@@ -70,7 +70,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   });
 }
 
-/** Here even a word is broken if it has to be. */
+/** Wraps text to the width, splitting long words if necessary. */
 function fitted(text: string, room: number): readonly string[] {
   const piece = new RegExp(`.{1,${Math.max(1, room)}}`, 'gu');
   return breakWords(safeText(text, false), room).flatMap((line) => line.match(piece) ?? []);

@@ -1,9 +1,9 @@
-/** How far machines have come that boot from the network, for a person. */
+/** Formats the progress of network boots. */
 import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
 import { stuckMachine, type Timelines } from '../../netboot/boot/timeline.ts';
 import { renderTable } from './table.ts';
 
-/** Undefined when there is none. */
+/** Returns undefined if no machine has booted. */
 export function renderBoots(timelines: Timelines, now: number): string | undefined {
   const rows = [...timelines.values()].map((timeline) => {
     const [first] = timeline.steps;

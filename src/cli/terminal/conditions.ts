@@ -1,4 +1,4 @@
-/** Health conditions as a person reads them: a line for each cause, and a number for what has passed. */
+/** Formats health conditions: one line per cause, and a count of passed checks. */
 import { conditionText, listedCauses, sortConditions, subjectOf } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
@@ -31,7 +31,7 @@ export function renderCauseLines(causes: readonly Cause[], colours: Colours): re
   });
 }
 
-/** With its whole title, as `--evidence` lists it. */
+/** Formats a condition with its full title, for `--evidence`. */
 export function renderCondition(condition: Condition, colours: Colours): string {
   return renderLine(condition, `${condition.title}: ${condition.message}`, colours);
 }

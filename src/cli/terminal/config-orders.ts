@@ -1,4 +1,4 @@
-/** Orders that a person types into the terminal of `ichor serve config`. */
+/** Parses the interactive commands of `ichor serve config`. */
 import { looksLikeUserCode } from '../../netboot/http/requests.ts';
 
 export type ConfigOrder =

@@ -9,7 +9,7 @@ export function renderConfigServerEvent(event: ConfigServerEvent): string {
 function describe(event: ConfigServerEvent): string {
   switch (event.kind) {
     case 'armed':
-      return `${event.node}: armed until ${clockTime(event.until)}: the first machine that asks as it gets its config`;
+      return `${event.node}: armed until ${clockTime(event.until)}: the first machine with its identity gets its config`;
     case 'waiting':
       return `${event.node ?? 'a machine'} asks and waits: ${event.why}\n  it is ${describeMachine(event.machine)}\n  ${wayOut(event.node)}`;
     case 'approved':
@@ -23,7 +23,7 @@ function describe(event: ConfigServerEvent): string {
     case 'not-delivered':
       return `${event.node}: the connection broke before all of it was sent; it may ask again`;
     case 'installed':
-      return `${event.node}: is installed; its config is given to nobody any more`;
+      return `${event.node}: is installed; its config is no longer served`;
     case 'turned-away':
       return `turned away ${event.address}: ${event.why}`;
   }

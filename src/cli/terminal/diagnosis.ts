@@ -27,7 +27,7 @@ export function renderDiagnosis(
 
 export function renderCause(cause: Cause, colours: Colours): string {
   const mark = cause.severity === 'error' ? colours.red('✗') : colours.yellow('!');
-  // That the checks of `ichor status` fail too is no news.
+  // Omit failed health checks, which add no information.
   const consequences = cause.consequences.filter(({ rule }) => !rule.startsWith('check-'));
   return [
     `${mark} ${colours.bold(renderFault(cause))} ${colours.dim(`[${cause.rule}]`)}`,

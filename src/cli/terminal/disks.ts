@@ -1,4 +1,4 @@
-/** The disks of nodes that have volumes, one bar each: what Talos, EPHEMERAL and the volumes take. */
+/** Draws a usage bar for each disk of a node with volumes, showing Talos, EPHEMERAL and the volumes. */
 import { bothUnits } from '../../base/byte-size.ts';
 import { renderDiskBar } from '../../images/disks/bar.ts';
 import type { DiskBudget } from '../../images/disks/budget.ts';
@@ -17,7 +17,7 @@ interface DiskScene {
   readonly isBrief?: boolean;
 }
 
-/** Undefined when there is none to show: no volumes, or no disks that were read. */
+/** Returns undefined if there are no volumes, or no disks were read. */
 export function renderDisks(
   nodes: readonly NodeSpec[],
   { observation, plan, isBrief }: DiskScene,
@@ -59,7 +59,7 @@ function largest(left: bigint, right: bigint): bigint {
   return left > right ? left : right;
 }
 
-/** Not installed yet: the disk that the plan installs on. */
+/** The disk that the plan will install Talos on. */
 function installTarget({ name }: NodeSpec, { steps }: Plan): string | null {
   const disk = steps.find(({ id }) => id === `wait-configured/${name}`)?.args['disk'];
   return typeof disk === 'string' ? disk : null;

@@ -1,4 +1,4 @@
-/** Findings as a person reads them: severity, place, what is wrong, the lines around it, what to write instead. */
+/** Formats findings with their severity, location, message, source excerpt and hint. */
 import { counted } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
@@ -30,10 +30,7 @@ function folded(findings: readonly Finding[]): readonly Finding[] {
   });
 }
 
-/**
- * For commands that go on with the file: a line for each warning, without the lines around it, and a hint that several have in a row once,
- * below them. Errors, which end them, are shown whole.
- */
+/** Formats warnings without source excerpts, and prints a hint shared by consecutive warnings once. Errors are shown in full. */
 export function renderShortFindings(findings: readonly Finding[], colours: Colours): string {
   return findings
     .map((finding, index) => {
@@ -45,7 +42,7 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
     .join('');
 }
 
-/** Of one rule at most so many: a large file with the same remark on every node stays readable. `check` shows all. */
+/** Shows at most `perRule` warnings per rule, so that output stays readable for large clusters. `check` shows all. */
 export function abridgeFindings(findings: readonly Finding[], perRule: number, colours: Colours): string {
   const seen = new Map<string, number>();
   const distinct = folded(findings);

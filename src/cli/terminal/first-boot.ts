@@ -1,10 +1,10 @@
-/** How the machines that a plan still waits for get their first boot, as far as the spec tells. */
+/** Explains how to boot the machines that a plan is waiting for. */
 import { bootAdvice } from '../../catalog/boot.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Colours } from '../output.ts';
 import { nodeNames } from '../../base/node-names.ts';
 
-/** `awaited` are names of nodes that a step waits for. Undefined when there is none, or the spec has no boot policy. */
+/** `awaited` holds the nodes that a step waits for. Returns undefined if none of them has boot advice. */
 export function renderFirstBoot(
   nodes: readonly NodeSpec[],
   awaited: ReadonlySet<string>,

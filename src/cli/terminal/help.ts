@@ -1,7 +1,7 @@
 /** Fits help into the width of a terminal: usage, text and the tables of flags and commands, each at its own indentation. */
 import { textWidth } from './safe-text.ts';
 
-/** The default width of a terminal. Help is the same text everywhere. */
+/** A fixed width, so that help is identical on every terminal. */
 const COLUMNS = 80;
 
 const BELOW = ' '.repeat(6);
@@ -14,7 +14,7 @@ export function fitHelp(help: string): string {
     paragraph = '';
   };
   for (const line of help.split('\n')) {
-    // Text is broken by hand in the source, where lines are longer.
+    // Reflow paragraphs, since the source breaks them at a greater width.
     if (/^[^\s]/.test(line) && !/^\S*[A-Z]{4,}\S*$/.test(line)) {
       paragraph = paragraph === '' ? line : `${paragraph} ${line}`;
       if (/[.:)]$/.test(line)) endParagraph();
@@ -28,12 +28,12 @@ export function fitHelp(help: string): string {
 }
 
 function fitLine(line: string): readonly string[] {
-  // Names may be bold, with their padding.
+  // The pattern allows for ANSI bold codes around the padded name.
   const row = /^(\s+(?:\S*-\w {2})?\S+(?: \S+)*?)( {2,}(?:\p{Cc}\[\d+m {2,})?| ?\p{Cc}\[\d+m {2,})(\S.*)$/u.exec(line);
   if (row !== null) {
     const [, name = '', gap = '', what = ''] = row;
     const column = textWidth(`${name}${gap}`);
-    // A name that leaves no room has its text below it.
+    // If the name is too long, put the description on the next line.
     if (column > COLUMNS / 2 && textWidth(line) > COLUMNS)
       return [name, ...wrapped(BELOW, what.split(/ +/), BELOW.length)];
     return wrapped(`${name}${gap}`, what.split(/ +/), column);
@@ -43,7 +43,7 @@ function fitLine(line: string): readonly string[] {
   return wrapped(' '.repeat(indent), line.match(/\[[^\]]*\]\S*|[^\s[]\S*/g) ?? [], indent + 4);
 }
 
-/** `start` and the words, and further lines that begin at the column `hang`. */
+/** Wraps the words after `start`, indenting continuation lines to column `hang`. */
 function wrapped(start: string, words: readonly string[], hang: number): readonly string[] {
   const lines: string[] = [];
   let line = start;

@@ -1,10 +1,13 @@
-/** The end of a dry run: the command that carries its plan out. */
+/** Builds the command that a dry run suggests for running its plan. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wordsFor, type Plan } from '../../lifecycle/core/index.ts';
 import { findingsBeside } from './plan.ts';
 
-/** `words`: the dry run as it was typed. Undefined for a plan that no consent would let run. The command is one line, and the last. */
+/**
+ * `words` holds the dry run's arguments. The command is the last line of the result. Returns undefined if the plan is empty or would be
+ * refused even with consents.
+ */
 export function renderLineToCopy(words: readonly string[], plan: Plan): string | undefined {
   if (plan.steps.length === 0 || findingsBeside(plan).some(({ rule }) => rule === 'would-be-refused')) return undefined;
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);

@@ -1,7 +1,6 @@
 /** The events of the boot server, as lines for a person. */
 import type { NetbootIntroduction } from '../../app/netboot/netboot.ts';
 import { decimalSize } from '../../base/byte-size.ts';
-import { plural } from '../../base/plural.ts';
 import type { NetbootEvent, Subject } from '../../netboot/boot/event.ts';
 import { isDiskFile } from '../../netboot/dhcp/answer.ts';
 import { problemOfOffer } from '../../netboot/doctor/other-offers.ts';
@@ -14,7 +13,7 @@ export function renderNetbootEvent(event: NetbootEvent): string {
   return `[${timeOfDay.format(event.time)}] ${describe(event)}`;
 }
 
-/** Made once: it costs more than all else that is done for a machine that asks. */
+/** Created once, because constructing the formatter costs more than handling a request. */
 const timeOfDay = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 
 function describe(event: NetbootEvent): string {
@@ -85,7 +84,7 @@ function shortName(file: string): string {
   return file.split('/').at(-1) ?? file;
 }
 
-/** Shows what the server will answer, to which machines, and problems in its way. */
+/** The startup summary: the server's addresses, the machines it serves, and any problems. */
 export function introduceNetboot(introduction: NetbootIntroduction): readonly string[] {
   const { address, http, nodes, left, unknown, binaries } = introduction;
   const others =
@@ -94,7 +93,7 @@ export function introduceNetboot(introduction: NetbootIntroduction): readonly st
       : 'Others are left alone.';
   return [
     `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C ends it.`,
-    `Told to start Talos ${plural(nodes.length, 'is', 'are')} ${shortList(nodes)}. ${others}`,
+    `Talos is served to ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be told from others`),
     ...describeOthers(introduction),
     ...introduction.remote.map(
@@ -115,8 +114,7 @@ const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
   'uefi-arm64': 'UEFI on ARM64',
 };
 
-const NOT_ASKED =
-  'Whether there is a DHCP server was not asked: another program has UDP port 68, or this one may not open it.';
+const NOT_ASKED = 'Ichor could not check for a DHCP server: another program has UDP port 68, or Ichor may not open it.';
 
 function describeOthers(introduction: NetbootIntroduction): readonly string[] {
   const { others, hearsBroadcasts, address, http, range, nodes, remote } = introduction;
@@ -133,7 +131,7 @@ function describeOthers(introduction: NetbootIntroduction): readonly string[] {
   const giving = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
   const isAllRemote = nodes.length > 0 && nodes.every((node) => remote.some((one) => one.nodes.includes(node)));
   const none = isAllRemote
-    ? 'No DHCP server has answered on this network; the nodes get their addresses in their own.'
+    ? 'No DHCP server has answered on this network; the nodes get their addresses in their own networks.'
     : 'warning: no DHCP server has answered on this network. Machines need one to boot: switch on the router’s, or add --addresses.';
   return [
     giving.length === 0 ? none : `Addresses come from the DHCP server ${giving.join(' and ')}, which stays as it is.`,

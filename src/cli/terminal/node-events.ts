@@ -2,7 +2,7 @@
 import type { EventPayload, NodeEvent } from '../../talos-api/port-node.ts';
 import { renderTime } from './time.ts';
 
-/** Ids of events are xids (github.com/rs/xid): they begin with the second in which they were made, in digits of 5 bits. */
+/** Event ids are xids (github.com/rs/xid), which start with a base-32 timestamp in seconds. */
 export function eventTime(id: string): number | undefined {
   return /^[0-9a-v]{20}$/.test(id) ? Math.floor(Number.parseInt(id.slice(0, 7), 32) / 8) * 1000 : undefined;
 }

@@ -1,4 +1,4 @@
-/** The table of `ichor outdated`, with what holds a version back and how old the knowledge is. */
+/** Formats the `ichor outdated` table, with notes on held-back versions and the age of the release data. */
 import type { Knowledge } from '../../app/outdated/knowledge.ts';
 import { compare, isExact, type Update } from '../../app/outdated/updates.ts';
 import type { WrittenVersion } from '../../app/outdated/write-versions.ts';

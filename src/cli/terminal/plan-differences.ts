@@ -1,4 +1,4 @@
-/** What a plan does not change: differences that stay, steps that wait for a maintenance window, and settings that the file never had. */
+/** Formats the changes that a plan omits: remaining differences, steps that await a maintenance window, and settings that the file never had. */
 import { imageDifferences } from '../../app/views/images.ts';
 import { settingText } from '../../app/views/plan-outcomes.ts';
 import { namesIn } from '../../app/views/plan-scene.ts';
@@ -9,7 +9,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { effectText } from '../../talos/change-effects.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 
-/** Paragraphs about what differs from the file and stays so for now. */
+/** Paragraphs about differences that this plan leaves in place. */
 export function renderPending(scene: PlanScreen): readonly string[] {
   const textOf = ({ node, differences, why }: NodeDifference): string => {
     const lines = differences.some(({ document }) => document === 'image')
@@ -24,7 +24,7 @@ export function renderPending(scene: PlanScreen): readonly string[] {
   return [...left, ...renderHeld(scene)];
 }
 
-/** Paragraphs about differences that are no drift. */
+/** Paragraphs about differences that do not count as drift. */
 export function renderHarmless(scene: PlanScreen): readonly string[] {
   return [...foundSettings(scene), ...inertDifferences(scene)].map(scene.colours.dim);
 }
@@ -36,7 +36,7 @@ function namesOf(scene: PlanScreen, differences: readonly NodeDifference[]): str
   );
 }
 
-/** Two ids of schematics do not tell which extension or kernel argument differs. */
+/** Names the differing extensions and kernel arguments, which schematic ids alone do not show. */
 function imageLines(scene: PlanScreen, node: string, differences: readonly ConfigDifference[]): readonly string[] {
   const { cluster, observation } = scene;
   const specs = cluster.nodes.filter(({ name }) => name === node);
@@ -62,7 +62,7 @@ function renderHeld(scene: PlanScreen): readonly string[] {
   });
 }
 
-/** Nodes that were set up alike are named together. */
+/** Lists settings found on the nodes, grouping nodes that have the same ones. */
 function foundSettings(scene: PlanScreen): readonly string[] {
   const found = scene.plan.differences.filter(({ wasFound }) => wasFound === true);
   const textOf = ({ differences }: NodeDifference): string =>

@@ -1,12 +1,12 @@
 /**
- * A plan as Markdown, for a comment on a pull request. Text from the file or from machines is written as code: there it can neither break the table
- * nor call people by their names.
+ * Formats a plan as Markdown for a pull request comment. Text from the file or machines goes in code spans, so that it cannot break the table
+ * or @-mention anyone.
  */
 import { renderDuration } from '../../base/duration.ts';
 import { counted } from '../../base/plural.ts';
 import { pendingDifferences, type Plan, type Step } from '../../lifecycle/core/index.ts';
 
-/** Nothing happens to these settings: "removed" would read as if it did. */
+/** Neutral labels: "removed" would suggest that the plan changes these settings. */
 const SIDES = { added: 'only in the file:', removed: 'only on the node:', changed: 'changed' } as const;
 
 export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string): string {
@@ -57,7 +57,7 @@ function stepTable(steps: readonly Step[], describe: (step: Step) => string): st
   return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** Fenced with more backticks than it has; a bar would end the cell, in code as well. */
+/** Wraps text in a code span with enough backticks. Escapes `|`, which ends a table cell even inside code. */
 function code(text: string): string {
   const line = text.replaceAll(/\s+/g, ' ').trim().replaceAll('|', '\\|');
   if (line === '') return '';

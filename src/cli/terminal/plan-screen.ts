@@ -7,7 +7,7 @@ import { renderRows } from './rows.ts';
 
 export interface PlanScreen extends PlanScene {
   readonly colours: Colours;
-  /** Undefined where the output is no terminal. */
+  /** Undefined if the output is not a terminal. */
   readonly columns?: number | undefined;
 }
 
@@ -34,7 +34,7 @@ function labelOf({ change, names }: OutcomeRow, colours: Colours): string {
   return names === '' ? '' : `  ${change === undefined ? ' ' : marks[change]} ${names}`;
 }
 
-/** Paragraphs. */
+/** Returns one string per paragraph. */
 export function renderRisks(scene: PlanScreen): readonly string[] {
   const { colours, columns } = scene;
   const risks = risksOf(scene);

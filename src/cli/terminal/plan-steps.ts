@@ -6,7 +6,7 @@ import { renderRows } from './rows.ts';
 import { textWidth } from './safe-text.ts';
 import { renderProseTable } from './table.ts';
 
-/** Paragraphs. */
+/** Returns one string per paragraph. */
 export function renderSteps(scene: PlanScreen): readonly string[] {
   const { plan } = scene;
   return [
@@ -36,7 +36,7 @@ function renderTable({ plan, colours, columns }: PlanScreen): string {
   return renderRows(list, columns).join('\n');
 }
 
-/** One argument of all steps that change something, by node. */
+/** Lists the value of `argument` for each step that makes a change, with its node. */
 function remarks({ steps }: Plan, title: string, argument: string): readonly string[] {
   const lines = steps.flatMap((step) => {
     const text = kindOf(step).action === undefined ? undefined : step.args[argument];

@@ -1,4 +1,4 @@
-/** The screen on which people say yes: what happens to the cluster, what can be lost, and how long it takes. */
+/** Renders a plan for approval: its changes, risks and duration. */
 import { nothingText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
 import { sizeOf } from '../../app/views/plan-scene.ts';
@@ -30,12 +30,12 @@ export function renderPlan(scene: PlanScreen): string {
   return wrapText(parts.join('\n\n'), columns);
 }
 
-/** One sentence, or none. */
+/** Returns an empty list if there are no warnings. */
 export function renderWarningCount(count = 0): readonly string[] {
   return count === 0 ? [] : [`${counted(count, 'warning')} (\`ichor check\` shows ${plural(count, 'it', 'them')}).`];
 }
 
-/** Those that `renderPlan` does not include. */
+/** The findings that `renderPlan` does not already show. */
 export function findingsBeside({ steps, findings, consents = [] }: Plan): readonly Finding[] {
   const isLoss = ({ rule, message }: Finding): boolean =>
     rule === 'would-be-refused' && consents.some(({ loss }) => message.endsWith(`refused: ${loss}`));

@@ -1,8 +1,8 @@
-/** Rows of a label, a text and a note, in columns. A long text goes on below, within its column: nothing is cut off. */
+/** Lays out rows of label, text and note in columns. Long text wraps within its column. */
 import { textWidth } from './safe-text.ts';
 
 export interface Row {
-  /** With its indentation and mark. */
+  /** The label includes its indentation and mark. */
   readonly label: string;
   readonly text: string;
   readonly note?: string | undefined;
@@ -10,7 +10,7 @@ export interface Row {
 
 const GAP = 2;
 const LEAST_TEXT = 24;
-/** Where no terminal sets a limit, notes are lined up as on one of this width. */
+/** The width used to align notes if the output is not a terminal. */
 const USUAL_COLUMNS = 80;
 
 /** Without `columns` no line is broken. */
@@ -43,7 +43,7 @@ interface Note {
   readonly columns: number | undefined;
 }
 
-/** Beside the first line of the text, or else on a line of its own. */
+/** Places the note beside the first line of text, or on its own line if it does not fit. */
 function withNote(
   lines: readonly string[],
   index: number,
@@ -60,7 +60,7 @@ function breakLabel(label: string, columns: number | undefined): readonly string
   return lines.map((line, index) => `${indent}${index === 0 ? '' : '  '}${line}`);
 }
 
-/** A word that is longer than the room gets a line of its own and stays whole, since people copy paths and commands. */
+/** Wraps text between words. An overlong word stays whole on its own line, so that paths and commands can be copied. */
 export function breakWords(text: string, room: number): readonly string[] {
   const lines: string[] = [];
   for (const [word] of text.matchAll(/(?:`[^`\n]{0,60}`|\d (?=[GT]i?B\b)| -> (?=\S{1,12}(?: |$))|\S)+/g)) {

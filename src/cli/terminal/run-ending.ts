@@ -1,4 +1,4 @@
-/** The end of a run: what is true now, which files it has saved, and what to run next. */
+/** Formats a run's result: the cluster's state, saved files and the next command. */
 import { isRight } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
 import { outcomeOf, type RunResult } from '../../lifecycle/core/index.ts';
@@ -8,7 +8,7 @@ import { renderConditions } from './conditions.ts';
 
 export interface EndingView {
   readonly colours: Colours;
-  /** As they were observed after the last step. */
+  /** The nodes as observed after the last step. */
   readonly nodes?: readonly NodeObservation[] | undefined;
   /** Flags that the next command needs as well: ` --file lab.yaml`. */
   readonly flags?: string;
@@ -17,7 +17,7 @@ export interface EndingView {
 export function renderEnding(result: RunResult, view: EndingView): string {
   const { exit, message, hint, conditions, saved = [] } = result;
   const { colours, nodes } = view;
-  // The message itself names one of them.
+  // Skip a failed condition that the result message already quotes.
   const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
   const word =
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
@@ -35,7 +35,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   ].join('\n');
 }
 
-/** A run that has failed has its hint instead, and one that had nothing to do needs nothing next. */
+/** Suggests the next commands. By default there are none after a failure, which has a hint, or after a run with nothing to do. */
 function nextOf({ exit, next, hint, outcomes }: RunResult): readonly string[] {
   if (next !== undefined) return [next];
   if (exit !== 0 || outcomes.length === 0) return [];

@@ -1,4 +1,4 @@
-/** A run as lines of a log: what has changed, and once a minute what is waited for. `--verbose` has a line for every event. */
+/** Formats a run as log lines: one per change, plus a heartbeat every minute. `--verbose` logs every event. */
 import { CLUSTER_ROW, withoutPrefix, type Progress } from '../../app/views/progress.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
 import { alike, boardRows } from '../../app/views/run-rows.ts';
@@ -7,10 +7,10 @@ import { nodeNames } from '../../base/node-names.ts';
 import type { RunEvent } from '../../lifecycle/core/index.ts';
 
 export const HEARTBEAT_MS = 60_000;
-/** A heartbeat names so many different waits, the longest first. */
+/** The maximum number of waits in a heartbeat, longest first. */
 const MOST_WAITS = 3;
 
-/** `progress` includes the event. Undefined for one that gets no line. */
+/** Returns undefined if the event is not logged. `progress` must already include the event. */
 export function renderEventLine(event: RunEvent, progress: Progress, isVerbose = false): string | undefined {
   const text = isVerbose || isChange(event, progress) ? describeEvent(event, progress, isVerbose) : undefined;
   if (text === undefined) return undefined;
@@ -33,10 +33,10 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
   return `${stamp(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
 }
 
-/** A failure, advice, or something that a person has to do: on a terminal it stays above the board. */
+/** True for events that stay printed above the board: failures, hints and manual actions. */
 export function isLasting(event: RunEvent): boolean {
   if (event.kind !== 'step-progress') return event.kind === 'step-failed';
-  // A message of no step, such as the wait for the Lease, has no row on the board.
+  // A message without a step, such as waiting for the Lease, has no row on the board.
   if (event.step === undefined) return true;
   return event.manual !== undefined || /^(hint:|warning:|left alone:|this takes longer)/.test(event.message);
 }

@@ -1,4 +1,4 @@
-/** The three faces of a run: a board on a terminal, a log elsewhere, NDJSON for machines. All are fed the same events. */
+/** Displays run events in one of three ways: a live board on a terminal, a plain log, or NDJSON. */
 import { advance, EMPTY_PROGRESS, type Progress } from '../../app/views/progress.ts';
 import type { Clock } from '../../base/system.ts';
 import type { EventSink, RunEvent } from '../../lifecycle/core/index.ts';
@@ -11,10 +11,10 @@ import { safeJson, safeText } from './safe-text.ts';
 
 export interface RunView {
   readonly sink: EventSink;
-  /** Prints a line that is no event, without disturbing the board. */
+  /** Prints a message without disturbing the board. */
   say(text: string): void;
   progress(): Progress;
-  /** Leaves the terminal to a question until the returned function is called; what happens meanwhile is shown then. */
+  /** Pauses output for a prompt. The returned function resumes it and shows the buffered events. */
   hold(): () => void;
   /** Ends the view; the last state stays on the screen, and later events are not shown. */
   close(): void;
@@ -62,7 +62,7 @@ interface Run {
   readonly now: () => Progress;
 }
 
-/** One of the three faces; `pause` stops what it draws by itself. */
+/** One of the three renderers. `pause` suspends its timer-driven output. */
 type Face = Pick<RunView, 'sink' | 'close'> &
   Partial<Pick<RunView, 'say'>> & { readonly pause?: (isPaused: boolean) => void };
 
@@ -72,7 +72,7 @@ function faceOf(context: IchorContext, run: Run, { output, verbose = false }: Ru
   return isLive ? createLiveView(context, run) : createPlainView(context, run, verbose);
 }
 
-/** Called once for all events of the same turn of the event loop: a hundred nodes bring hundreds of events at a time. */
+/** Coalesces calls within one event loop turn, since a hundred nodes emit hundreds of events at once. */
 function together(show: () => void): () => void {
   let isDue = false;
   return () => {
@@ -144,7 +144,7 @@ function createLiveView(context: IchorContext, { now, clock }: Run): Face {
     say(context, text);
     draw();
   };
-  // Real time: the picture is for human eyes, however fast the world runs.
+  // Redraw in real time, even if a simulation runs faster.
   const ticker = setInterval(draw, 250);
   ticker.unref();
   const drawSoon = together(() => {

@@ -1,4 +1,4 @@
-/** One Markdown page to keep beside a machine: what and where it is, and the way from "no answer" to maintenance mode. It holds no secret. */
+/** Renders a machine's runbook as Markdown: its details, location and recovery steps. The page contains no secrets. */
 import { shellWord } from '../../base/shell-word.ts';
 import { firmwareOrder, isHaltRemoved, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -187,7 +187,7 @@ function optionalText(value: string | undefined): string | undefined {
   return value === undefined || value === '' ? undefined : text(value);
 }
 
-/** What the user wrote stays text: it makes no link, tag, list or table cell. */
+/** Escapes Markdown syntax in user-written text. */
 function text(value: string): string {
   return oneLine(value)
     .replaceAll(/[\\`*_[\]<>|&~#]/g, String.raw`\$&`)

@@ -1,11 +1,11 @@
 /**
- * The one place between text and a terminal. Disk serials, error texts of machines and values of files may hold escape sequences: they are shown as
- * text (`\x1b`). Only the colours that Ichor itself writes pass, and only where colours are wanted.
+ * Sanitises all terminal output. Disk serials, machine errors and file values may contain escape sequences, which are shown literally
+ * (`\x1b`). Only Ichor's colour codes pass, and only if colour is enabled.
  */
 import { stripVTControlCharacters } from 'node:util';
 import { withEscapes } from '../../base/visible-text.ts';
 
-/** Bold, dim, underline and the plain colours, with their ends: what picocolors writes. */
+/** The codes that picocolors writes: bold, dim, underline, basic colours and their resets. */
 const COLOUR = /^\[(?:0|1|2|4|22|24|3[0-79]|9[0-7])m/;
 
 export function safeText(text: string, hasColour: boolean): string {
@@ -15,12 +15,12 @@ export function safeText(text: string, hasColour: boolean): string {
   );
 }
 
-/** For JSON that is shown on a terminal: `JSON.stringify` leaves the upper control characters as they are. */
+/** Escapes DEL and the C1 control characters, which `JSON.stringify` leaves unchanged. */
 export function safeJson(json: string): string {
   return json.replaceAll(/[\u007F-\u009F]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 }
 
-/** The columns that a text takes, colours left out. */
+/** The display width of a text, excluding colour codes. */
 export function textWidth(text: string): number {
   return stripVTControlCharacters(text).length;
 }

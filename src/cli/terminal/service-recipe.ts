@@ -1,10 +1,10 @@
-/** What runs a boot server or `ichor watch` for good: units of systemd, or a container. Pure. */
+/** Generates systemd units and container commands that run the boot server or `ichor watch` as a service. Pure. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 
 export interface ServiceRecipe {
   readonly cluster: string;
-  /** Node.js, the program, and its words. */
+  /** The command line: Node.js, the script and its arguments. */
   readonly command: readonly string[];
   readonly folder: string;
   readonly user: string;
@@ -12,7 +12,7 @@ export interface ServiceRecipe {
 }
 
 export interface UnitRecipe extends ServiceRecipe {
-  /** Of the interface in the machines' network. */
+  /** The name of the interface on the machines' network. */
   readonly device: string;
   readonly address: string;
   readonly httpPort: number;
@@ -20,7 +20,7 @@ export interface UnitRecipe extends ServiceRecipe {
 
 export const RECIPES = ['systemd', 'container'] as const;
 
-/** systemd opens the ports, so that the server itself needs no right at all. A script, as the other recipe is a command. */
+/** Returns a shell script that installs the units. systemd opens the ports, so the server needs no privileges. */
 export function renderUnits(recipe: UnitRecipe): string {
   const { cluster, command, folder, user, home, device } = recipe;
   for (const text of [cluster, ...command, folder, user, home, device]) refuseLineBreak(text);
@@ -50,7 +50,7 @@ function refuseLineBreak(text: string): void {
   );
 }
 
-/** Its answers go to everybody, and have to leave through the machines' own network. */
+/** The DHCP socket is bound to the device, because its broadcast replies must go out on the machines' network. */
 function dhcpSocket({ cluster, device }: UnitRecipe): string {
   return `[Unit]
 Description=DHCP port of the boot server of ${escaped(cluster)}
@@ -151,7 +151,7 @@ function escaped(text: string): string {
   return text.replaceAll('%', '%%');
 }
 
-/** systemd reads quotes and backslashes as C does, `%` as the beginning of a specifier, and `$` as that of a variable. */
+/** Quotes a word for systemd, which interprets C-style escapes, `%` specifiers and `$` variables. */
 function unitWord(text: string): string {
   const plain = text.replaceAll('%', '%%').replaceAll('$', '$$$$');
   return /^[\w@%+=:,./$-]+$/.test(plain) ? plain : `"${plain.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
@@ -179,7 +179,7 @@ export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }:
     ...[folder, ...kept].map((path) => `${path}:${path}`),
   ];
   return [
-    // Docker would create missing folders for root.
+    // Docker would create missing folders with root as their owner.
     `mkdir -p -m 700 ${kept.map(shellWord).join(' ')} &&`,
     'docker run --detach --name ichor-netboot --restart unless-stopped',
     '--network host --cap-drop ALL --cap-add NET_BIND_SERVICE --cap-add SETUID --cap-add SETGID',

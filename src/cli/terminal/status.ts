@@ -1,4 +1,4 @@
-/** The state of a cluster: one line for the whole, a table of its nodes, and a line for each cause of trouble. */
+/** Formats `ichor status`: a headline, a node table and one line per problem. */
 import { healthOf, nodeRows, type HealthScene, type Tone } from '../../app/views/health.ts';
 import { bothUnits } from '../../base/byte-size.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
@@ -10,16 +10,16 @@ import { wrapText } from './wrap.ts';
 
 export interface StatusView extends HealthScene {
   readonly colours: Colours;
-  /** The nodes of the tables; default: all. */
+  /** The nodes to list in the tables. Default: all. */
   readonly selected?: ReadonlySet<string>;
-  /** Undefined where the output is no terminal. */
+  /** Undefined if the output is not a terminal. */
   readonly columns?: number | undefined;
-  /** Every condition, and below it what it was judged by. */
+  /** If true, lists every condition with its evidence. */
   readonly hasEvidence?: boolean;
 }
 
 const HEADER = ['NODE', 'ROLE', 'STATE', 'TALOS', 'KUBERNETES', 'ETCD', 'ADDRESS', 'DISK'];
-/** A narrow terminal loses the others. */
+/** The number of columns that even a narrow terminal shows. */
 const LEAST_COLUMNS = 6;
 
 export function renderStatus(view: StatusView): string {
@@ -83,7 +83,7 @@ function renderCauses(view: StatusView): string {
   return renderConditions(conditions, colours, causes).join('\n');
 }
 
-/** `node: what was seen`; what was seen on several nodes alike is one line. */
+/** Merges `node: text` lines that have the same text. */
 export function renderEvidence(evidence: readonly string[], nodeCount: number): readonly string[] {
   const places = new Map<string, string[]>();
   for (const line of evidence) {
@@ -97,7 +97,7 @@ export function renderEvidence(evidence: readonly string[], nodeCount: number): 
   });
 }
 
-/** Talos' own are left out, but for EPHEMERAL beside others. Undefined where no node has any. */
+/** Lists user-defined volumes, plus EPHEMERAL on nodes that have any. Undefined if there are none. */
 function renderVolumes(nodes: readonly NodeObservation[], colours: Colours): string | undefined {
   const rows = nodes.flatMap((node) => {
     const volumes = node.facts.volumes.kind === 'read' ? node.facts.volumes.value : [];
@@ -115,7 +115,7 @@ function renderVolumes(nodes: readonly NodeObservation[], colours: Colours): str
   return rows.length === 0 ? undefined : renderTable(['NODE', 'VOLUME', 'PHASE', 'SIZE', 'DEVICE', 'MOUNTED AT'], rows);
 }
 
-/** Its partition is there, and the config that the node runs does not name it: the cluster file may. */
+/** `undeclared` means that the partition exists but is not in the running config. It may still be in the cluster file. */
 function phaseText({ phase }: ObservedVolume): string {
   return phase === 'undeclared' ? 'not in config' : phase;
 }

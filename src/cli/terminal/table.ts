@@ -19,7 +19,7 @@ export function renderTable(header: readonly string[], rows: readonly (readonly 
 const LONGEST_CELL = 100;
 const LEAST_WRAPPED = 60;
 
-/** As `renderTable`, for rows that hold prose. A cell that is too long goes on in the lines below, within its column; the last column is left to the terminal. */
+/** Like `renderTable`, but wraps long cells within their column. The terminal wraps the last column. */
 export function renderProseTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = header.map((_, column) =>
     Math.max(

@@ -1,10 +1,10 @@
 /**
- * Breaks lines that are too long for the terminal between words. The rest of a line begins below the last column of a table, else below the
- * beginning of the text. Text in backticks stays whole, since people copy commands out of it.
+ * Word-wraps text for the terminal. Continuation lines align with a table's last column, or are indented. Text in backticks is never split, so
+ * that commands can be copied.
  */
 import { textWidth } from './safe-text.ts';
 
-/** Narrower ones are left to the terminal. */
+/** Text is not wrapped on narrower terminals. */
 const LEAST_COLUMNS = 40;
 
 export function wrapText(text: string, columns: number | undefined): string {

@@ -1,14 +1,14 @@
-/** Alerts: problems that have lasted, and that no run explains. */
+/** Tracks alerts: problems that persist and are not caused by a run. */
 import { canJudge } from '../../app/watch/problems.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { fieldsOf } from '../../base/record.ts';
 
 export interface Alert extends Omit<Problem, 'isPlanned'> {
-  /** When it was first seen; milliseconds since the epoch. */
+  /** The time when the problem was first seen, in epoch milliseconds. */
   readonly since: number;
 }
 
-/** By `keyOf`. */
+/** Alerts keyed by `keyOf`. */
 export type Alerts = ReadonlyMap<string, Alert>;
 
 export interface Standing {
@@ -16,7 +16,7 @@ export interface Standing {
   readonly firing: Alerts;
 }
 
-/** Without the summary: its wording may change from look to look. */
+/** An alert's identity. It excludes the summary, whose wording may change between polls. */
 export function keyOf({ name, node, subject, severity }: Problem): string {
   return JSON.stringify([name, node, subject, severity]);
 }
@@ -31,7 +31,7 @@ interface Look {
 
 const SUMMARY_LENGTH = 400;
 
-/** One that fires goes on until the cluster is seen without it, also through a run and while nothing can be seen. */
+/** Updates pending and firing alerts. An alert keeps firing until a poll shows that the problem is gone, even during a run or an outage. */
 export function nextStanding(before: Standing, { state, problems, now, afterMs }: Look): Standing {
   const present = new Map(problems.map((problem) => [keyOf(problem), problem]));
   const pending = new Map<string, Alert>();
@@ -45,7 +45,7 @@ export function nextStanding(before: Standing, { state, problems, now, afterMs }
   return { pending, firing };
 }
 
-/** Those of `one` that `other` lacks. */
+/** The alerts in `one` that are not in `other`. */
 export function without(one: Alerts, other: Alerts): readonly Alert[] {
   return [...one].flatMap(([key, alert]) => (other.has(key) ? [] : alert));
 }

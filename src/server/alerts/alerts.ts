@@ -1,4 +1,4 @@
-/** Turns the problems of the clusters that are ours into alerts. */
+/** Raises alerts for the clusters that this replica owns. */
 import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
@@ -6,12 +6,12 @@ import { ClusterAlerts, type AlertParts } from './cluster-alerts.ts';
 
 type Watched = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
 
-/** Returns the function that ends it. */
+/** Returns a function that stops alerting. */
 export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<void> {
   const ofClusters = new Map<string, ClusterAlerts>();
   const running = new Map<ClusterAlerts, string>();
   const open = (name: string): ClusterAlerts => {
-    // Of a cluster that was removed and is back.
+    // Stop the old instance if the cluster was removed and added again.
     for (const [other, cluster] of running) if (cluster === name) other.stop();
     const alerts = new ClusterAlerts(parts, name);
     ofClusters.set(name, alerts);
@@ -36,7 +36,7 @@ export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<vo
   };
 }
 
-/** It concerns all clusters, and is told with the first: so it is told once, also by several replicas. */
+/** A source error affects all clusters. It is attached to the first one, so that it is reported once across replicas. */
 function ofSource(watch: Watched, { name }: ClusterState): readonly Problem[] {
   const error = watch.sourceError;
   if (error === undefined || watch.states()[0]?.name !== name) return [];

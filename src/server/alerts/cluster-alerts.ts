@@ -1,6 +1,6 @@
 /**
- * The alerts of one cluster, and their way to the receivers. For each receiver the store has what it was last told, and only the difference is sent:
- * nothing queues up while it is away, and nothing is repeated after a restart or a takeover.
+ * Delivers one cluster's alerts to the webhooks. The store records what each receiver last got, and only the difference is sent. So nothing
+ * queues up during an outage, and nothing is repeated after a restart or takeover.
  */
 import { Bell } from '../../app/watch/bounded.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
@@ -14,7 +14,7 @@ import type { Webhook } from './webhook.ts';
 
 export interface AlertParts {
   readonly clock: Clock;
-  /** The time of the receivers. */
+  /** Real time, as the receivers see it. */
   readonly wallTime: () => number;
   readonly records: Records;
   readonly webhooks: readonly Webhook[];
@@ -35,10 +35,10 @@ export class ClusterAlerts {
   readonly #loaded: Promise<readonly Alerts[]>;
   #standing: Standing = { pending: new Map(), firing: new Map() };
   #isRemoved = false;
-  /** For each receiver that has not been told yet. */
+  /** Pending "applied" notifications, per webhook. */
   readonly #applied = new Map<Webhook, Applied>();
   #apply: ClusterState['apply'];
-  /** After `stop`, or when the last news of a removed cluster are out. */
+  /** Resolves after `stop`, or once a removed cluster's last notifications are sent. */
   readonly ended: Promise<unknown>;
 
   constructor(parts: AlertParts, cluster: string) {
@@ -71,7 +71,7 @@ export class ClusterAlerts {
     });
   }
 
-  /** Resolves no alert: the cluster's next watcher goes on. A request that is under way is awaited and noted. */
+  /** Stops without resolving alerts, since the next watcher takes them over. A request in flight is completed and recorded. */
   stop(): void {
     this.#stop.abort();
   }
@@ -132,7 +132,7 @@ export class ClusterAlerts {
     }
   }
 
-  /** While the store is away, a repeat is better than silence. */
+  /** Returns no alerts if the store is unreachable, since a duplicate alert is better than a lost one. */
   async #load({ id }: Webhook): Promise<Alerts> {
     return storedAlerts(
       await this.#parts.records.read(this.#cluster, `webhook-${id}`).catch((reason) => this.#warn(reason)),

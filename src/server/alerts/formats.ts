@@ -1,4 +1,4 @@
-/** The request that tells each kind of receiver of a change. */
+/** Formats alert changes for each kind of webhook. */
 import { createHash } from 'node:crypto';
 import { nodeNames } from '../../base/node-names.ts';
 import { plural } from '../../base/plural.ts';
@@ -9,13 +9,13 @@ export interface Change {
   readonly cluster: string;
   readonly started: readonly Alert[];
   readonly resolved: readonly Alert[];
-  /** All that fire now, the started ones among them. */
+  /** All firing alerts, including those in `started`. */
   readonly firing: readonly Alert[];
-  /** A run of `--apply` has brought the cluster to a revision. That is no alert, and Alertmanager does not get it. */
+  /** Set after an `--apply` run completes a revision. It is not an alert, so Alertmanager does not receive it. */
   readonly applied?: Applied | undefined;
-  /** The cluster's file is gone. Then `resolved` has the alerts that nobody watches any more. */
+  /** True if the cluster's file was removed. `resolved` then holds the alerts that were still firing. */
   readonly isRemoved?: boolean;
-  /** By the receiver's clock, which no simulation speeds up. */
+  /** The wall-clock time, even in a simulation. */
   readonly now: number;
 }
 
@@ -33,7 +33,7 @@ export const FORMATS = { json, slack, ntfy, alertmanager } satisfies Record<stri
 
 export type WebhookKind = keyof typeof FORMATS;
 
-/** Alertmanager forgets an alert that is not sent again. This one outlasts three lost requests, and a restart or takeover. */
+/** Alertmanager expires alerts that are not resent. `VALID_MS` outlasts three lost requests, a restart or a takeover. */
 export const RESEND_MS = 60_000;
 const VALID_MS = 5 * RESEND_MS;
 
@@ -46,7 +46,7 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
     ...started.map((alert) => ({ status: 'firing', alert })),
     ...resolved.map((alert) => ({ status: isRemoved === true ? 'unwatched' : 'resolved', alert })),
   ];
-  // The same for each attempt: a receiver whose answer was lost can tell the repeat.
+  // The id is stable across retries, so that receivers can detect duplicates.
   const named = changes.map(({ status, alert }) => [status, keyOf(alert), alert.since]);
   const id = createHash('sha256')
     .update(
@@ -103,7 +103,7 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
 }
 
-/** People read the drift of a cluster as one alert. Programs get one for each node, since they route and silence by `node`. */
+/** Merges drift alerts into one for chat messages. Other receivers get one per node, since they route and silence by `node`. */
 function forPeople(change: Change): Change {
   return { ...change, started: withOneDrift(change.started), resolved: withOneDrift(change.resolved) };
 }
@@ -130,7 +130,7 @@ function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): st
   return `${visibleText(cluster)}: ${[news, ...good].flat().join(', ')}`;
 }
 
-/** The critical ones first, since a long list is cut. */
+/** Lists critical alerts first, since long messages are truncated. */
 function linesOf({ started, resolved, applied, isRemoved }: Change): readonly string[] {
   const all = [
     ...(isRemoved === true ? ['Its file is gone, so it gets no alerts and no backups.'] : []),

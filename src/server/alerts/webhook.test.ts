@@ -28,9 +28,9 @@ describe('a webhook', () => {
     ['ntfy=https://ntfy.example/hunter2', 'is a secret'],
     ['https://me:hunter2@example.test/', 'is a secret'],
     ['https://example.test/?key=hunter2', 'is a secret'],
-    ['ftp://example.test/hunter2', 'no http or https URL'],
+    ['ftp://example.test/hunter2', 'not an http or https URL'],
     ['teams=https://example.test/hunter2', 'no kind teams'],
-    ['slack=env:BAD', 'no http or https URL'],
+    ['slack=env:BAD', 'not an http or https URL'],
     ['slack=env:UNSET', 'is empty'],
     ['slack=file:missing', 'cannot be read'],
   ])('%s is refused without being repeated', (word, why) => {

@@ -11,11 +11,11 @@ import { FORMATS, type Change, type WebhookKind } from './formats.ts';
 
 export interface Webhook {
   readonly kind: WebhookKind;
-  /** For people: `slack`, and `slack-2` for the second of its kind. */
+  /** The display name, such as `slack`, or `slack-2` for a second Slack webhook. */
   readonly name: string;
-  /** The same after a restart, whatever the order of the flags. */
+  /** An id that is stable across restarts and flag order. */
   readonly id: string;
-  /** Resolves with undefined when the receiver has taken it. Never rejects. */
+  /** Resolves with undefined on successful delivery. Never rejects. */
   send(change: Change): Promise<Refusal | undefined>;
 }
 
@@ -72,7 +72,7 @@ function urlOf(host: Host, kind: WebhookKind, place: string): URL {
   if (!text) throw new IchorError('secret-unavailable', `${what} is empty`, { hint: HINT });
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
-    throw new IchorError('invalid-input', `${what} is no http or https URL`, { hint: HINT });
+    throw new IchorError('invalid-input', `${what} is not an http or https URL`, { hint: HINT });
   const isSecret = kind === 'slack' || kind === 'ntfy' || `${url.username}${url.password}${url.search}` !== '';
   if (source === undefined && isSecret)
     throw new IchorError('invalid-input', `the URL of ${what} is a secret, and other users can read a command line`, {
@@ -91,7 +91,7 @@ function readUrl({ cwd }: Host, path: string): string {
   }
 }
 
-/** `fetch` refuses a URL with a user: it becomes basic authentication. */
+/** Moves URL credentials into a basic auth header, since `fetch` rejects them in the URL. */
 function targetOf(kind: WebhookKind, url: URL): { readonly url: string; readonly headers: Record<string, string> } {
   const user = decodeURIComponent(`${url.username}:${url.password}`);
   [url.username, url.password] = ['', ''];
@@ -102,7 +102,7 @@ function targetOf(kind: WebhookKind, url: URL): { readonly url: string; readonly
   };
 }
 
-/** Without the body of the answer, which may repeat the URL. */
+/** Ignores the response body, which may contain the secret URL. */
 async function refusalOf({ ok, status, headers, body }: Response): Promise<Refusal | undefined> {
   await body?.cancel().catch(() => undefined);
   const seconds = Number(headers.get('retry-after'));
@@ -111,7 +111,7 @@ async function refusalOf({ ok, status, headers, body }: Response): Promise<Refus
     : { why: `it answered with status ${status}`, ...(seconds > 0 && { retryAfterMs: seconds * 1000 }) };
 }
 
-/** Only the code of the innermost error: messages name the URL. */
+/** Reports only the innermost error's code, since error messages contain the URL. */
 function failureOf(reason: unknown): Refusal {
   const causes = [reason];
   for (const cause of causes) if (cause instanceof Error && cause.cause !== undefined) causes.push(cause.cause);

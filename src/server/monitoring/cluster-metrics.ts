@@ -7,7 +7,7 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { restatedChecks } from '../../health/diagnose.ts';
 import { isHealthy } from '../../health/health.ts';
 
-/** Without a value there is no series: what is not known is not zero. */
+/** A metric value with its labels. An undefined value omits the series instead of reporting zero. */
 export type Sample = readonly [
   value: number | boolean | undefined,
   labels?: Readonly<Record<string, string | undefined>>,
@@ -15,7 +15,7 @@ export type Sample = readonly [
 
 export interface ClusterMetric {
   readonly help: string;
-  /** Besides `cluster`. */
+  /** Labels in addition to `cluster`. */
   readonly labels?: readonly string[];
   samples(state: ClusterState): readonly Sample[];
 }
@@ -34,7 +34,7 @@ function ofNodes(help: string, value: (seen: NodeObservation, sight: Sight) => S
   );
 }
 
-/** Copies from before upgrades would hide a schedule that has stopped. */
+/** The good backups, without pre-upgrade copies, which would hide a stalled schedule. */
 function backupsOf({ backups }: Sight) {
   return valueOf(backups)?.filter(({ source, isMissingKey }) => source !== 'automatic' && isMissingKey !== true);
 }
@@ -57,12 +57,12 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     help: '0 while the cluster file has errors, and the last good one is watched.',
     samples: ({ fileError }) => [[fileError === undefined]],
   },
-  ichor_looks_total: { help: 'Looks at the cluster.', samples: ({ looks }) => [[looks]] },
-  ichor_look_failures_total: { help: 'Looks that failed.', samples: ({ failedLooks }) => [[failedLooks]] },
-  ichor_look_timestamp_seconds: ofCluster('When the last good look ended.', (one) =>
+  ichor_looks_total: { help: 'Polls of the cluster.', samples: ({ looks }) => [[looks]] },
+  ichor_look_failures_total: { help: 'Polls that failed.', samples: ({ failedLooks }) => [[failedLooks]] },
+  ichor_look_timestamp_seconds: ofCluster('When the last successful poll ended.', (one) =>
     seconds(one.startedAt + one.tookMs),
   ),
-  ichor_look_duration_seconds: ofCluster('How long the last good look took.', ({ tookMs }) => seconds(tookMs)),
+  ichor_look_duration_seconds: ofCluster('How long the last successful poll took.', ({ tookMs }) => seconds(tookMs)),
   ichor_cluster_reachable: ofCluster('1 if any node answers.', (sight) => !isUnreachable(sight)),
   ichor_cluster_healthy: ofCluster('1 if `ichor status` would exit with 0.', isHealthy),
   ichor_check_passing: ofSight(

@@ -3,13 +3,13 @@
 interface Panel {
   readonly type: 'stat' | 'table' | 'timeseries' | 'state-timeline';
   readonly title: string;
-  /** Of the 24 columns. */
+  /** The width in Grafana's 24-column grid. */
   readonly width: number;
   /** `$` stands for the selector of the chosen clusters. */
   readonly query: string;
   readonly legend?: string;
   readonly unit?: string;
-  /** `zero`: any other value is red. `one`: 0 is red. */
+  /** The value that is shown in green. */
   readonly good?: 'zero' | 'one';
 }
 
@@ -71,7 +71,7 @@ const PANELS: readonly Panel[] = [
   },
   {
     type: 'timeseries',
-    title: 'Duration of a look',
+    title: 'Poll duration',
     width: 12,
     query: 'max by (cluster) (ichor_look_duration_seconds$)',
     unit: 's',

@@ -1,4 +1,4 @@
-/** `/metrics`. Each scrape is made from the present states, so the series of a node or cluster that is gone are gone too. */
+/** Serves `/metrics`. Each scrape is built from the current state, so removed nodes and clusters leave no stale series. */
 import type { Hono } from 'hono';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Watch } from '../../app/watch/watch.ts';
@@ -11,7 +11,7 @@ export interface Metrics {
 
 interface Service {
   readonly version: string;
-  /** Their names. */
+  /** The webhook names. */
   readonly webhooks: readonly string[];
   readonly isStoreAway?: () => boolean;
 }
@@ -43,8 +43,11 @@ export function createMetrics(
     [watch.sourceError === undefined],
   ]);
   add('ichor_store_reachable', '0 while a shared store cannot be used.', [], () => [[isStoreAway?.() !== true]]);
-  add('ichor_cluster_watched', '1 if this replica watches the cluster. Else it has no other series.', ['cluster'], () =>
-    watch.states().map(({ name, isMine }) => [isMine, { cluster: name }]),
+  add(
+    'ichor_cluster_watched',
+    '1 if this replica watches the cluster. If 0, the replica exports no other series for it.',
+    ['cluster'],
+    () => watch.states().map(({ name, isMine }) => [isMine, { cluster: name }]),
   );
   for (const [name, { help, labels = [], samples }] of Object.entries(CLUSTER_METRICS))
     add(name, help, ['cluster', ...labels], () =>

@@ -1,4 +1,4 @@
-/** Alert rules for Prometheus. Those of a cluster rest on `ichor_problem`, so they agree with the webhooks and are as quiet during a run. */
+/** Prometheus alert rules. Cluster rules use `ichor_problem`, so they match the webhooks and also stay quiet during a run. */
 import { PROBLEMS } from '../../app/watch/problems.ts';
 
 interface Rule {
@@ -9,7 +9,7 @@ interface Rule {
   readonly annotations: { readonly summary: string; readonly description: string };
 }
 
-/** A changed file is applied a little later, and a backup that is due takes its time. */
+/** Longer `for` durations, since applying a changed file or taking a backup takes time. */
 const PATIENCE: Readonly<Record<string, string>> = {
   Drift: '30m',
   GitOpsNotInSync: '15m',
@@ -19,7 +19,7 @@ const PATIENCE: Readonly<Record<string, string>> = {
 const ABOUT =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
 
-/** Without `instance`: an alert goes on when another replica takes the cluster over. */
+/** These rules drop the `instance` label, so that an alert continues when another replica takes over. */
 function ofClusters(): readonly Rule[] {
   const known = Object.entries(PROBLEMS).map(([name, summary]) => ({
     alert: `Ichor${name}`,

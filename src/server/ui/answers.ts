@@ -1,4 +1,4 @@
-/** Gets each answer of the web view. Nothing here changes a cluster. */
+/** Builds the web view's API responses. Nothing here changes a cluster. */
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/nodes/node-details.ts';
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
@@ -38,14 +38,14 @@ import { askedForLoad, podsView, usageView } from './usage-view.ts';
 export interface ViewSources {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError' | 'subscribe'>;
   readonly surroundings: Pick<Surroundings, 'clock' | 'store' | 'simulated'>;
-  /** The time of the people who read the page; that of a simulation runs faster. */
+  /** The real clock. A simulation's clock runs faster. */
   readonly wall: Clock;
   readonly version: string;
 }
 
-/** While a page of another replica's cluster is open, it is observed so often. */
+/** Poll interval for another replica's cluster while its page is open. */
 const ELSEWHERE_MS = 15_000;
-/** After that its last sight is too old for the fleet page. */
+/** After this time, the fleet page drops the last observation of another replica's cluster. */
 const FORGET_MS = 2 * 60_000;
 const NODE_MS = 2_000;
 const USAGE_MS = 15_000;
@@ -147,7 +147,7 @@ export class Answers {
 
   async doctor(name: string): Promise<model.DoctorView> {
     const { opened, sight } = await this.#seen(name);
-    // It is asked again at once when other nodes or checks fail.
+    // Include the failures in the cache key, so that a change reruns the doctor at once.
     const failing = sight.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
     const away = sight.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
     return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
@@ -211,7 +211,7 @@ export class Answers {
     );
   }
 
-  /** For every answer about a cluster, and every error. Rejects while its secrets cannot be opened: a machine may have written one into any text. */
+  /** Redacts a response or error. Rejects if the cluster's secrets cannot be opened, since any machine text might contain one. */
   async redacted<T>(name: string, answer: T): Promise<T> {
     const opened = this.#sources.watch.opened(name);
     if (opened === undefined) return answer;
@@ -221,7 +221,7 @@ export class Answers {
     );
   }
 
-  /** Neither a store nor a source of secrets that does not answer may hold up the pages about all clusters. */
+  /** Gives up after a short timeout, so that a slow store or secret provider cannot block the fleet pages. */
   #soon<T>(answer: () => Promise<T>): Promise<T | undefined> {
     const bound = {
       clock: this.#sources.wall,
@@ -239,7 +239,7 @@ export class Answers {
     return watch.states().map((state) => (state.isMine || isRecent(state) ? state : unseen(state)));
   }
 
-  /** A cluster of another replica is observed for as long as somebody asks for it. */
+  /** Returns a cluster's state, and triggers a poll if another replica owns it. */
   #state(name: string): ClusterState {
     const state = this.#sources.watch.state(name);
     if (state === undefined) throw new IchorError('not-found', `no file describes a cluster ${name}`);
@@ -273,7 +273,7 @@ export class Answers {
   }
 }
 
-/** Only what its file says. */
+/** Strips all observed data from the state. */
 function unseen(state: ClusterState): ClusterState {
   return { ...state, sight: undefined, error: undefined, reports: {}, apply: undefined };
 }
@@ -288,7 +288,7 @@ function isOpen({ reached }: NodeObservation): boolean {
   return reached.kind === 'secure' || reached.kind === 'maintenance';
 }
 
-/** At the address where it has just answered, so that no page starts a search of the network. */
+/** Pins the node to its last observed address, so that a page never triggers a network scan. */
 function wayTo(opened: Opened, { node, reached }: NodeObservation): Parameters<typeof readMachineDetails>[1] {
   return { ...opened, at: 'address' in reached ? [{ node, host: reached.address }] : [] };
 }

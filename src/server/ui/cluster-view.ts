@@ -1,4 +1,4 @@
-/** A watched cluster for the page: its line in the fleet, its picture, its backups and certificates, and the doctor's causes. */
+/** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
 import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
@@ -49,7 +49,7 @@ const seenNodes = perObject((sight: Sight): readonly NodeSummary[] => {
   );
 });
 
-/** What a person needs to find the machine, also while it is off. */
+/** The machine's address and MACs, even while it is off. */
 function placeOf(spec: NodeSpec | undefined, seen?: NodeObservation): Pick<NodeSummary, 'address' | 'macs'> {
   const { reached, facts } = seen ?? {};
   const last = reached?.kind === 'unreachable' ? reached.tried[0] : reached?.address;
@@ -57,7 +57,7 @@ function placeOf(spec: NodeSpec | undefined, seen?: NodeObservation): Pick<NodeS
   return { address: last ?? (spec && wantedIp(spec)) ?? registered ?? '-', macs: spec?.identity.macs ?? [] };
 }
 
-/** Without a sight, as the file lists them. */
+/** Lists the observed nodes, or the file's nodes if there is no observation. */
 export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly NodeSummary[] {
   if (sight !== undefined) return seenNodes(sight);
   const unknown = {
@@ -94,7 +94,7 @@ export function troubleNote(trouble: Trouble, lead = ''): Note {
   return { tone: 'bad', text: `${lead}${troubleText(trouble)}`, hint: trouble.hint };
 }
 
-/** Why what is shown may be out of date. */
+/** Notes that explain why the page may be out of date. */
 export function ownNotes({ spec, fileError, error }: ClusterState): readonly Note[] {
   return [
     ...(fileError === undefined
@@ -104,7 +104,7 @@ export function ownNotes({ spec, fileError, error }: ClusterState): readonly Not
   ];
 }
 
-/** What the watch's own work has to say, such as a commit that could not be applied. */
+/** Problems that the watch's actors report, such as a commit that could not be applied. */
 export function reportedNotes({ reports }: ClusterState): readonly Note[] {
   return Object.values(reports)
     .flatMap((problems) => problems ?? [])
@@ -115,7 +115,7 @@ export function reportedNotes({ reports }: ClusterState): readonly Note[] {
     }));
 }
 
-/** What `watch --apply` does with the plan. Where it needs a person, its report says so. */
+/** The status of `watch --apply`. `reportedNotes` already covers held and failed revisions. */
 export function applyNotes({ apply }: ClusterState): readonly Note[] {
   if (apply === undefined || apply.state === 'held' || apply.state === 'failed') return [];
   return [{ tone: APPLY_TONES[apply.state], text: `\`ichor watch --apply\`: ${apply.message}`, hint: apply.fix }];
@@ -171,7 +171,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   };
 }
 
-/** An earlier sight must not pass for the present. */
+/** Overrides the health badge after an error, so that a stale observation does not look current. */
 function ownBadge({ spec, error }: ClusterState): Badge | undefined {
   if (spec === undefined) return { word: 'invalid file', tone: 'bad' };
   return error === undefined ? undefined : { word: 'not observed', tone: 'bad' };
@@ -181,7 +181,7 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
   succeeded: { word: 'passed', tone: 'good' },
   failed: { word: 'failed', tone: 'bad' },
   waiting: { word: 'waiting', tone: 'warning' },
-  // On the nodes that answer.
+  // `running` means that the check passed on the reachable nodes.
   running: { word: 'passed', tone: 'good' },
   skipped: { word: 'skipped', tone: 'idle' },
 };

@@ -1,4 +1,4 @@
-/** Who may see the web view: a request must read, name this server, come from its own page, and for any data have the token. */
+/** Access control for the web view. Requests must be read-only, have a known Host header and be same-origin. API requests also need the token. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Context, MiddlewareHandler } from 'hono';
@@ -9,11 +9,11 @@ export interface Access {
   readonly token: string;
   /** The address at which the server listens. */
   readonly address: string;
-  /** Whether the server has that name, besides `localhost` and its address. */
+  /** True if the name is an allowed host name, in addition to `localhost` and the listen address. */
   readonly hasName: (name: string) => boolean;
 }
 
-/** The page loads its own files and talks to its own server. With Trusted Types the browser refuses to make markup of any string. */
+/** The Content Security Policy: same-origin resources only. Trusted Types stop strings from being parsed as markup. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -44,14 +44,14 @@ export function isEveryAddress(address: string): boolean {
   return ipaddr.process(address).range() === 'unspecified';
 }
 
-/** For the page and its data. */
+/** Sets security headers, and checks the host, origin and method of page and API requests. */
 export function guardRequests(access: Access): MiddlewareHandler {
   return async (context, next) => {
     for (const [name, value] of Object.entries(HEADERS)) context.header(name, value);
     const { host = '', origin } = context.req.header();
     if (!isOwnHost(access, host))
       return refuse(context, 403, 'The Host header does not name this server.', 'Start Ichor with --allow-host NAME.');
-    // A proxy may have ended TLS, so the scheme tells nothing.
+    // Ignore the scheme, since a proxy may terminate TLS.
     if (origin !== undefined && origin.replace(/^https?:\/\//, '') !== host.toLowerCase())
       return refuse(context, 403, 'Pages of another origin may not read this view.');
     if (context.req.method === 'GET' || context.req.method === 'HEAD') return next();
@@ -60,7 +60,7 @@ export function guardRequests(access: Access): MiddlewareHandler {
   };
 }
 
-/** For the data. The token counts only in the header: a URL ends up in histories and in the logs of proxies. */
+/** Requires the token for API requests. It is accepted only in the header, since URLs end up in browser history and proxy logs. */
 export function requireToken({ token }: Access): MiddlewareHandler {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   const wanted = digest(token);
@@ -72,7 +72,7 @@ export function requireToken({ token }: Access): MiddlewareHandler {
   };
 }
 
-/** Another site can point a name of its own at this computer (DNS rebinding). Any port will do, for tunnels. */
+/** Checks the Host header against DNS rebinding. Any port is accepted, so that tunnels work. */
 function isOwnHost({ address, hasName }: Access, host: string): boolean {
   const [, v6, other] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::\d{1,5})?$/i.exec(host) ?? [];
   const name = (v6 ?? other)?.toLowerCase();

@@ -1,4 +1,4 @@
-/** What the web view remembers between observations, in memory: since when each alert lasts, those that have ended, and the nodes' MACs. */
+/** The web view's in-memory history: alert start times, resolved alerts and node MACs. */
 import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
 import type { Clock } from '../../base/system.ts';
@@ -8,7 +8,7 @@ import type { AlertsView, AlertView } from './model.ts';
 
 const MOST_ENDED = 50;
 
-/** A node that dies in the middle of an observation fails many checks once. Such a problem is shown while it lasts, and not kept. */
+/** Shorter problems are shown but not kept in the history. A node that dies during an observation fails many checks once. */
 const KEPT_AFTER_MS = 60_000;
 
 interface Remembered extends Standing {

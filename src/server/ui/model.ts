@@ -1,17 +1,17 @@
 /**
- * All that the web view is sent. Each answer is built field by field from these types, and never by passing on a spec, an observation or an event:
- * so a field that is added there cannot reach a browser by accident. Times are milliseconds since the epoch. The page imports this file, so it imports nothing.
+ * The web view's API types. Responses are built field by field, never from a whole spec, observation or event, so new internal fields cannot
+ * leak to the browser. Times are epoch milliseconds. The page imports this file, so it must have no imports.
  */
 
 export type Tone = 'good' | 'warning' | 'bad' | 'busy' | 'idle';
 
-/** A state in a word, with its colour. */
+/** A short status label with its colour. */
 export interface Badge {
   readonly word: string;
   readonly tone: Tone;
 }
 
-/** A sentence, and what to do about it. It is also the body of every refusal. */
+/** A message with an optional hint. Also the body of every error response. */
 export interface Note {
   readonly tone: Tone;
   readonly text: string;
@@ -22,7 +22,7 @@ export interface FleetView {
   readonly version: string;
   readonly isSimulated: boolean;
   readonly clusters: readonly ClusterSummary[];
-  /** Of the fleet as a whole: files that cannot be listed. */
+  /** Fleet-wide problems, such as files that cannot be listed. */
   readonly notes: readonly Note[];
 }
 
@@ -36,13 +36,13 @@ export interface ClusterSummary extends Badge {
   readonly kubernetes: readonly string[];
   /** What `ichor apply` would do. */
   readonly plan: Badge | undefined;
-  /** The commit of its file, and what `watch --apply` has done with it. Undefined without Git and `--apply`. */
+  /** The cluster file's commit and its `watch --apply` status. Undefined if neither Git nor `--apply` is used. */
   readonly rollout: (Badge & { readonly commit: string | undefined; readonly message: string }) | undefined;
   /** The first cause of trouble. */
   readonly cause: string | undefined;
   readonly backupAt: number | undefined;
   readonly observedAt: number | undefined;
-  /** Another replica watches it. */
+  /** True if another replica watches the cluster. */
   readonly isElsewhere: boolean;
   /** The run that is in progress. */
   readonly run: RunSummary | undefined;
@@ -56,7 +56,7 @@ export interface NodeSummary extends Badge {
   readonly talos: string;
   readonly kubernetes: string;
   readonly etcd: string;
-  /** For a node that does not answer: where it was last seen, or else what the file says. */
+  /** An unreachable node shows its last known address, or the one in the file. */
   readonly address: string;
   readonly macs: readonly string[];
 }
@@ -70,11 +70,11 @@ export interface ClusterView extends NodesView {
   readonly api: Badge;
   readonly vip: { readonly address: string; readonly holders: readonly string[] } | undefined;
   readonly etcd: Badge & { readonly detail: string };
-  /** As the file wants them. */
+  /** The versions in the cluster file. */
   readonly talos: string;
   readonly kubernetes: string;
   readonly notes: readonly Note[];
-  /** Undefined while they cannot be read. */
+  /** Undefined if the add-ons cannot be read. */
   readonly addons:
     | readonly (Badge & { readonly name: string; readonly version: string; readonly owner: string })[]
     | undefined;
@@ -82,7 +82,7 @@ export interface ClusterView extends NodesView {
 }
 
 export interface AlertsView {
-  /** Those that last come first, then those that have ended; the newest first in each part. */
+  /** Active alerts, then resolved ones, each newest first. */
   readonly alerts: readonly AlertView[];
   readonly watchedSince: number;
 }
@@ -92,7 +92,7 @@ export interface AlertView extends Badge {
   readonly node: string | undefined;
   readonly text: string;
   readonly since: number;
-  /** It was there at the first observation, so it may have begun earlier. */
+  /** True if the alert was present at the first observation, so it may have started earlier. */
   readonly mayBeOlder: boolean;
   readonly endedAt: number | undefined;
 }
@@ -109,7 +109,7 @@ export interface NodeUsage {
   readonly processors: number | undefined;
   readonly uptimeMs: number | undefined;
   readonly memory: Share | undefined;
-  /** The size of its database file, and the quota. */
+  /** The size and quota of the node's etcd database. */
   readonly etcd: Share | undefined;
 }
 
@@ -119,7 +119,7 @@ export interface Share {
 }
 
 export interface PodsView {
-  /** Only those that are not ready. */
+  /** The pods that are not ready. */
   readonly pods: readonly (Badge & {
     readonly name: string;
     readonly since: number | undefined;
@@ -152,7 +152,7 @@ export interface NodeView {
   readonly links: readonly (Badge & { readonly name: string; readonly mac: string })[];
   readonly disks: readonly DiskView[];
   readonly services: readonly (Badge & { readonly id: string; readonly message: string })[];
-  /** What could not be read. */
+  /** The node's problems, and details that could not be read. */
   readonly notes: readonly Note[];
 }
 
@@ -165,7 +165,7 @@ export interface DiskView {
     readonly label: string;
     readonly kind: 'system' | 'ephemeral' | 'volume' | 'other';
     readonly sizeBytes: number;
-    /** Only of a mounted file system. */
+    /** Set only for a mounted file system. */
     readonly usedBytes: number | undefined;
     readonly mountedAt: string | undefined;
   }[];
@@ -181,10 +181,10 @@ export interface LogView {
 export interface ConfigView {
   readonly lines: readonly {
     readonly text: string;
-    /** Of a line with a value. */
+    /** The source of the line's value, if it has one. */
     readonly origin?: { readonly text: string; readonly isDefault: boolean } | undefined;
   }[];
-  /** Between the running config and this one. */
+  /** Differences between the running and the rendered config. */
   readonly differences: readonly Difference[];
 }
 
@@ -206,14 +206,14 @@ export interface PlanView {
   readonly headline: string;
   readonly tone: Tone;
   readonly duration: string | undefined;
-  /** Undefined where there is nothing to run. */
+  /** Undefined if there is nothing to run. */
   readonly command: string | undefined;
   readonly outcomes: readonly (Row & { readonly change: 'add' | 'remove' | 'upgrade' | 'change' | undefined })[];
   readonly risks: readonly { readonly title: string; readonly tone: Tone; readonly rows: readonly Row[] }[];
   /** Nodes with the same differences share an entry. */
   readonly differences: readonly {
     readonly nodes: string;
-    /** Why they are left as they are; undefined where the plan changes them. */
+    /** The reason why the differences remain. Undefined if the plan fixes them. */
     readonly why: string | undefined;
     readonly settings: readonly Difference[];
   }[];
@@ -233,14 +233,14 @@ export interface RunSummary extends Badge {
   readonly commit: string | undefined;
   readonly command: string;
   readonly startedAt: number;
-  /** Of its last event; undefined while it is in progress. */
+  /** The time of the run's last event. Undefined while the run is in progress. */
   readonly endedAt: number | undefined;
   readonly message: string;
 }
 
 export interface RunsView {
   readonly runs: readonly RunSummary[];
-  /** The journal has more. */
+  /** True if the journal has older runs. */
   readonly hasOlder: boolean;
 }
 
@@ -253,9 +253,9 @@ export interface Lane extends Badge {
 
 export interface Span extends Badge {
   readonly text: string;
-  /** Undefined before it has begun. */
+  /** Undefined until the span starts. */
   readonly from: number | undefined;
-  /** Undefined while it goes on. */
+  /** Undefined until the span ends. */
   readonly to: number | undefined;
 }
 

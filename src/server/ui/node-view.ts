@@ -1,4 +1,4 @@
-/** One node for the page: what was observed of it, and what it has told on request. */
+/** Builds a node's web view from its observation and on-demand details. */
 import type { LogTail, MachineDetails } from '../../app/nodes/node-details.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { Sight } from '../../app/watch/state.ts';

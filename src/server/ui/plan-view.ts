@@ -1,4 +1,4 @@
-/** The plan of `ichor apply` for the page: the outcomes and risks of the terminal, every difference, and every step. */
+/** Builds the plan's web view: outcomes and risks as in the terminal, plus all differences and steps. */
 import { imageDifferences } from '../../app/views/images.ts';
 import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
@@ -21,7 +21,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { perObject } from './recent.ts';
 
-/** `in sync` only where every node was compared. */
+/** Shows `in sync` only if every node was compared. */
 export function planBadge({ plan, observation }: Sight): Badge {
   if (plan.steps.length > 0) return { word: `${counted(plan.steps.length, 'step')} to run`, tone: 'warning' };
   if (plan.held !== undefined) return { word: 'waits for its window', tone: 'warning' };
@@ -119,7 +119,7 @@ function differencesOf(scene: PlanScene): PlanView['differences'] {
     return { node, why: undefined, settings };
   });
   const left = plan.differences.map(({ node, why, differences }) => {
-    // Two ids of schematics do not tell which extension differs.
+    // Name the differing extensions, which schematic ids alone do not show.
     const ofImage = differences.some(({ document }) => document === 'image')
       ? imageDifferences(
           cluster,

@@ -1,4 +1,4 @@
-/** Answers that cost something to get. However many pages ask, each is fetched once at a time and then kept for a while; so is a failure. */
+/** A short-lived cache for expensive requests. Concurrent callers share one fetch, and failures are cached too. */
 import { monotonic, type Clock } from '../../base/system.ts';
 
 export class Recent<T> {
@@ -23,7 +23,7 @@ export class Recent<T> {
   }
 }
 
-/** Computes once for each object, and forgets it with the object. */
+/** Memoises a function by object identity, in a WeakMap. */
 export function perObject<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const known = new WeakMap<Key, { readonly value: Value }>();
   return (key) => {

@@ -13,9 +13,9 @@ import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.
 export interface RunEnds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
-  /** When it last had a new event, by the reader's clock: that of the run may be another. */
+  /** The time of the last new event on the reader's clock, which may differ from the run's. */
   readonly heardAt: number;
-  /** From the clock of the run to that of the reader. */
+  /** The offset from the run's clock to the reader's. */
   readonly shiftMs: number;
   readonly finished: (RunEvent & { readonly kind: 'run-finished' }) | undefined;
 }
@@ -30,7 +30,7 @@ const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
   130: { word: 'stopped', tone: 'idle' },
 };
 
-/** One run at a time holds the lock, so a run without an end is over once a newer one has started. */
+/** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
   { first, last, finished, heardAt, shiftMs }: RunEnds,
   now: number,
@@ -64,13 +64,13 @@ const STEPS: Readonly<Record<StepProgress['state'], Badge>> = {
 };
 const MOST_EVENTS = 5_000;
 
-/** Takes the events of a growing journal, each once. */
+/** Builds a run's view incrementally from a growing journal. */
 export class RunFold {
   readonly #lines: RunView['events'][number][] = [];
   #progress = EMPTY_PROGRESS;
   #seq = 0;
 
-  /** Events that it has had already are skipped. */
+  /** Skips events that were already processed. */
   take(events: readonly RunEvent[]): void {
     for (const event of events) {
       if (event.seq <= this.#seq) continue;
@@ -123,7 +123,7 @@ export class RunFold {
   }
 }
 
-/** After these, nothing more is expected of the machine. */
+/** Badges for the final steps of a network boot. */
 const RESTS: Readonly<Partial<Record<BootStep, Badge>>> = {
   installed: { word: 'done', tone: 'good' },
   'told-disk': { word: 'done', tone: 'good' },
@@ -137,7 +137,7 @@ export function bootsView(timelines: Timelines, now: number): BootsView {
     const last = steps.at(-1);
     if (last === undefined) return [];
     const stuck = stuckMachine(timeline, now);
-    // A step without a deadline, such as a question that got no answer, leads nowhere.
+    // A step without a deadline, such as an unanswered boot request, has no next step.
     const goesOn = stuckMachine(timeline, Infinity) !== undefined;
     const badge: Badge =
       stuck !== undefined

@@ -1,4 +1,4 @@
-/** Follows the runs of all processes through the journal. The list reads a run that has ended only once. */
+/** Reads the runs of all processes from the journal. Summaries of finished runs are cached. */
 import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
@@ -12,7 +12,7 @@ import { RunFold, runSummary, type RunEnds } from './run-view.ts';
 
 const MOST_RUNS = 100;
 const FRESH_MS = 700;
-/** A run that seems dead is read again so often: it may only have waited for an answer. */
+/** Interval for rereading a run that seems dead, since it may only be waiting at a prompt. */
 const SILENT_MS = 10_000;
 const MOST_FOLDS = 8;
 
@@ -23,11 +23,11 @@ export class RunReader {
   readonly #ids: Recent<readonly string[]>;
   readonly #events: Recent<readonly RunEvent[]>;
   readonly #silent: Recent<readonly RunEvent[]>;
-  /** By cluster and id. Null: the records of another command, or of a boot server. */
+  /** Keyed by cluster, then run id. Null marks records that are not a run, such as a boot server's. */
   readonly #ends = new Map<string, Map<string, RunEnds | null>>();
   readonly #folds = new Map<string, { readonly fold: RunFold; isWhole: boolean }>();
 
-  /** `wall` is the time of the people who read the page. */
+  /** `wall` is the real clock, even in a simulation. */
   constructor({ store, clock, simulated }: Pick<Surroundings, 'store' | 'clock' | 'simulated'>, wall: Clock) {
     this.#journal = store.journal;
     this.#isSimulated = simulated !== undefined;
@@ -90,7 +90,7 @@ export class RunReader {
     const read = (): Promise<readonly RunEvent[]> => this.#read(cluster, id);
     const events = await (isSilent ? this.#silent.get([cluster, id], SILENT_MS, read) : read());
     const [first, last] = [events[0], events.at(-1)];
-    // Its first record is not written yet.
+    // The run's first record is not written yet.
     if (first === undefined || last === undefined) return null;
     const finished = events.findLast((event) => event.kind === 'run-finished');
     const ends =

@@ -3,7 +3,7 @@ import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
 import type { Sight } from '../../app/watch/state.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 
-/** An open page must not double the work of watching a large cluster. */
+/** Limits load queries, so that an open page does not double the cost of watching a large cluster. */
 const MOST_ASKED = 100;
 
 /** The nodes that are asked for their load, control planes first. */
@@ -16,7 +16,7 @@ export function askedForLoad({ evidence }: Sight): readonly string[] {
 
 export function usageView(sight: Sight, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
   const { nodes } = sight.evidence;
-  const text = `Load and uptime are read from ${MOST_ASKED} nodes. The page of each other node has its own.`;
+  const text = `Load and uptime are read from ${MOST_ASKED} nodes. For any other node, open its page.`;
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')
@@ -31,7 +31,7 @@ export function nodeUsage({ evidence }: Sight, name: string, load: NodeLoad | un
   return {
     name,
     load: load?.load,
-    // The kubelet reserves a part of one processor: `3950m`.
+    // Round up, since the kubelet reserves part of a CPU (`3950m`).
     processors: cpu === undefined ? undefined : Math.ceil(Number.parseFloat(cpu) / (cpu.endsWith('m') ? 1000 : 1)),
     uptimeMs: load?.uptimeMs,
     memory: memory && { usedBytes: memory.totalBytes - memory.availableBytes, totalBytes: memory.totalBytes },

@@ -11,7 +11,7 @@ import { troubleNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
 
-/** All that is served from the disk; tools/build-ui.js puts them beside the program. */
+/** The only static files that are served. tools/build-ui.js puts them beside the program. */
 const FILES = {
   '/': ['index.html', 'text/html'],
   '/app.js': ['app.js', 'text/javascript'],
@@ -25,7 +25,7 @@ type Route = (
   query: Record<string, string>,
 ) => unknown;
 
-/** By their paths below `/api/`. */
+/** Keyed by path below `/api/`. */
 export const ROUTES: Readonly<Record<string, Route>> = {
   fleet: (answers) => answers.fleet(),
   nodes: (answers) => answers.nodes(),
@@ -51,7 +51,7 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     const [status, shown] = await outcomeOf(answer)
       .then(async ([code, value]) => [code, await answers.redacted(context.req.param('cluster') ?? '', value)] as const)
       .catch(failureOf);
-    // Markup is harmless in a text node, but a character that turns the direction of a line around is not.
+    // The page renders text safely, but bidirectional control characters still need escaping.
     const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
     const headers = { etag, 'ichor-time': String(Math.round(sources.surroundings.clock.now())) };

@@ -53,7 +53,7 @@ const SETTINGS: Readonly<Record<string, readonly [name: string, byDefault: strin
     'encrypt-node': ['encryption.nodeEncryption', false],
   };
 
-/** `deployments` has the names of those beside the agent. */
+/** `deployments` lists the names of the Deployments in the agent's namespace. */
 export function valuesFromObjects(config: Data, agent: Fields, deployments: readonly string[]): Fields {
   const [container] = listAt(agent, 'spec', 'template', 'spec', 'containers');
   const variable = (name: string): string | undefined =>

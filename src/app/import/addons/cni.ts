@@ -29,7 +29,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     publicValues(reading, derived, { names: [], texts: chart?.secrets?.texts ?? [] }) ?? {},
     publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
   );
-  // The next `apply` would remove them from a release that Ichor owns.
+  // Keep these values if Ichor owns the release, or the next `apply` would remove them.
   const blocking = chart?.isIchors === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
   const [values] = withoutValues(read, (name) => blocking.includes(name));
   if (blocking.length > 0)
@@ -129,7 +129,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
 
 function versionOrNote({ note }: AddonReading, workload: LiveObject): string | undefined {
   const version = imageVersion(workload);
-  if (version === undefined) note('lost', 'the version', 'the image tag names none; write `version`');
+  if (version === undefined) note('lost', 'the version', 'the image tag has no version; write `version`');
   return version;
 }
 

@@ -28,7 +28,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const { labels = {}, namespace } = controller.metadata;
   const version = /^v?(2\.\d+\.\d+)/.exec(labels['app.kubernetes.io/version'] ?? '')?.[1];
   if (version === undefined)
-    note('lost', 'the version of Flux', 'its controllers have no label with it; write `version`');
+    note('lost', 'the version of Flux', 'its controllers have no version label; write `version`');
   if (namespace !== NAME || /helm|operator/i.test(labels['app.kubernetes.io/managed-by'] ?? ''))
     note(
       'changed',
@@ -55,7 +55,11 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
   );
   const revision = branchOf(mapAt(source, 'spec', 'ref'));
   if (source === undefined || revision === undefined) {
-    note('lost', objectName(root), 'the file can only follow a branch of a Git repository, and this source is none');
+    note(
+      'lost',
+      objectName(root),
+      'the file can only follow a branch of a Git repository, and this source is not a branch',
+    );
     return {};
   }
   const secret = textAt(source, 'spec', 'secretRef', 'name');

@@ -1,4 +1,4 @@
-/** Takes out of a chart's values what a cluster file must not or cannot hold, and reports each by its name. */
+/** Removes chart values that are secret or that a cluster file cannot express, and reports their names. */
 import { isRecord, type Fields } from '../../../base/record.ts';
 import { holdsSecret } from '../../../spec/import/secret-texts.ts';
 import { isSecretVariable, isSecretWord } from '../../../spec/secret-names.ts';
@@ -7,7 +7,7 @@ import type { AddonReading } from './reading.ts';
 export interface KnownSecrets {
   /** Dotted names of values that came from a Secret. */
   readonly names: readonly string[];
-  /** Texts of Secrets that may be part of any value. */
+  /** Secret contents that may be embedded in any value. */
   readonly texts: readonly string[];
 }
 
@@ -16,7 +16,7 @@ const SECRET_PARTS =
   /^(configs\.(credentialTemplates|clusterCredentials|secret\.extra)|notifications\.secret\.items)$|^configs\.secret\.\w+(Secret|UUID)$/;
 const SECRET_NAMES =
   /(private|secret|access|api|cert)[-_]?key$|client[-_]?secret$|(^|\.)(auth|authorization|headers)$/i;
-/** A shorter text of a Secret occurs in other values by chance. */
+/** Minimum length for a substring match. Shorter secrets would match by chance. */
 const SHORTEST_PART = 8;
 
 /** Returns undefined if nothing is left. */

@@ -53,7 +53,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
   if (first === undefined) {
     if (kind === 'none')
-      reading.note('check', 'none', 'no CNI that Ichor knows runs; name yours here, or a rebuild installs none');
+      reading.note('check', 'none', 'no known CNI is running; name yours here, or a rebuild installs none');
     return undefined;
   }
   if (kind === 'none' && second === undefined) return unlessOfTalos(reading, first);
@@ -62,7 +62,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   return undefined;
 }
 
-/** Where one tool has installed the other, the file gets the first. */
+/** If one GitOps tool installed the other, chooses the installing tool. */
 function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | undefined {
   const tool =
     tools.find(({ product, workload }) => ownerOf(workload).kind !== (product === 'flux' ? 'argocd' : 'flux')) ??

@@ -1,4 +1,4 @@
-/** What the readers of a running cluster's add-ons share. */
+/** Shared helpers for reading a running cluster's add-ons. */
 import type { Fields } from '../../../base/record.ts';
 import type { Installation, ListKind } from '../../../kubernetes/installations.ts';
 import { texts } from '../../../kubernetes/objects.ts';
@@ -39,7 +39,7 @@ export function importedSecret(name: string, value: string | undefined): Importe
 
 export type Data = Readonly<Record<string, string>>;
 
-/** Reads a ConfigMap or Secret in the namespace of `beside`. It is empty if there is none. */
+/** Reads a ConfigMap or Secret in the same namespace as `beside`. Returns empty data if it does not exist. */
 export async function readData(
   { server, signal }: AddonReading,
   plural: 'configmaps' | 'secrets',

@@ -1,4 +1,4 @@
-/** Finds the chart that a workload was made of: in Helm's release, or in the Application that Argo CD renders. */
+/** Finds the chart behind a workload, from its Helm release or Argo CD Application. */
 import { argoCharts } from '../../../addons/git/argo-charts.ts';
 import { chartAt, valuesIn } from '../../../addons/git/held-chart.ts';
 import { isIchorsRevision } from '../../../addons/helm/records.ts';
@@ -16,9 +16,9 @@ import type { KnownSecrets } from './public-values.ts';
 export interface RunningChart {
   readonly release: string;
   readonly version?: string | undefined;
-  /** They may hold secrets. */
+  /** The values may contain secrets. */
   readonly values: Fields;
-  /** Helm does not record it; Flux and Argo CD do. */
+  /** The chart's source. Flux and Argo CD record it; Helm does not. */
   readonly location?: ChartLocation | undefined;
   /** Inputs of the rendering that the cluster does not hold, or that the file cannot express. */
   readonly unknown: readonly string[];
@@ -34,7 +34,7 @@ export async function readRunningChart(
   const pod = mapAt(workload, 'spec', 'template', 'spec');
   for (const secret of listAt(pod, 'imagePullSecrets'))
     reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`');
-  // A release that Argo CD has taken over stays behind with old values.
+  // Prefer the Application: after Argo CD takes over, the Helm release remains with stale values.
   const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
   const chart =
     application === undefined ? await fromRelease(reading, workload, name) : fromApplication(application, name);
@@ -127,12 +127,12 @@ async function fluxLocation({ list, note }: AddonReading, release: LiveObject): 
   note(
     'lost',
     `the source of ${objectName(release)}`,
-    'it needs a login or is no chart repository, so the file names the public one',
+    'it needs a login or is not a chart repository, so the file names the public one',
   );
   return undefined;
 }
 
-/** Helm's release has in the clear what Flux has merged or substituted from Secrets. */
+/** Finds the values that Flux took from Secrets. The Helm release stores them in plain text. */
 async function fluxSecrets(reading: AddonReading, release: LiveObject): Promise<KnownSecrets> {
   const secretsIn = (owner: LiveObject, ...path: readonly string[]) =>
     Promise.all(
@@ -161,7 +161,7 @@ export function mirrorKeys(location: ChartLocation | undefined, published: strin
   return location.repository.replace(/\/+$/, '') === published ? {} : { repository: location.repository };
 }
 
-/** Ichor installs under fixed names, which matters only in a new cluster. */
+/** Notes that a rebuild would use Ichor's fixed release name and namespace instead of the current ones. */
 export function noteOtherPlace({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
   const place = `${workload.metadata.namespace}/${release}`;
   if (place !== own) note('changed', `the release ${place}`, `a rebuild from the file's values installs it as ${own}`);

@@ -3,10 +3,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { tablesOf } from '../../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../../../talos/values/go-url.ts';
 
-/**
- * Throws unless it is `https://HOST[:PORT]`: Talos' library itself would write anything into the configs. Returns what is odd about one that
- * talosctl takes.
- */
+/** Throws unless the endpoint is `https://HOST[:PORT]`, which Talos' library does not check. Returns a warning if the port is missing. */
 export function checkEndpoint(endpoint: string, talos: string): string | undefined {
   if (!/^https:/i.test(endpoint)) {
     const host = endpoint.replace(/^\w+:\/\//, '').replace(/\/.*$/, '');

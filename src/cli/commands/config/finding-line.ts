@@ -1,4 +1,4 @@
-/** A finding about a machine config as a line, with its place in the file. */
+/** Formats a machine config finding as a line, with its file position. */
 import { pathText, type ConfigFinding } from '../../../talos/documents/finding.ts';
 import type { Colours } from '../../output.ts';
 

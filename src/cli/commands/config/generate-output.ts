@@ -1,4 +1,4 @@
-/** The files that `ichor config generate` writes, and their places: the rules of `talosctl gen config`. */
+/** Chooses the output paths of `ichor config generate`, following `talosctl gen config`. */
 import { join } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import type { GenerateFlags } from './route.ts';
@@ -12,7 +12,7 @@ export type OutputType = keyof typeof OUTPUT_FILES;
 
 interface Destination {
   readonly type: OutputType;
-  /** As the user wrote it; absent: standard output. */
+  /** The path as the user typed it. Absent for standard output. */
   readonly path?: string;
 }
 

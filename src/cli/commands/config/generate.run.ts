@@ -42,7 +42,7 @@ export async function runGenerate(
   if (hasUnattendedInstall(parseContract(machines)) && flags.installDisk.startsWith('/dev/disk/'))
     say(
       this,
-      `notice: ${flags.installDisk} is a link: the configs select the disk by its links. What talosctl writes there matches no disk.`,
+      `notice: ${flags.installDisk} is a link: the configs select the disk by its links. The selector that talosctl writes for a link matches no disk.`,
     );
   const bundle = await bundleFor(this, flags, machines);
   const generated = generateConfig({
@@ -66,7 +66,7 @@ export async function runGenerate(
     worker: await patched(this, generated.worker, [...common, ...(flags.configPatchWorker ?? [])], talos),
     talosconfig: generated.talosconfig(client),
   };
-  // The files belong together: one of other secrets is of no use.
+  // Check all paths before writing any, since the files must share the same secrets.
   const taken = destinations.find(({ path }) => path !== undefined && existsSync(resolve(this.cwd, path)));
   if (taken?.path !== undefined && !flags.force) throw existsAlready(taken.path);
   for (const { type, path } of destinations) {
@@ -112,7 +112,7 @@ async function openedText(context: IchorContext, file: string): Promise<string> 
   return decryptSops(text, file, await identities());
 }
 
-/** As the talosctl of that version names it. */
+/** The default installer image of that version's talosctl. */
 function defaultInstaller(talos: string): string {
   const known = releaseOf(talos);
   const version = /\d+\.\d+\.\d/.test(talos) || known === undefined ? tagOf(talos) : tagOf(known.patch);
@@ -141,7 +141,7 @@ function optionsOf(flags: GenerateFlags, talos: string) {
   };
 }
 
-/** A list that is given and empty, as a script does with `"$SANS"`, has no entry. */
+/** Drops empty entries, which a script passes with an unset `"$SANS"`. */
 function said(list: readonly string[] = []): readonly string[] {
   return list.filter((text) => text !== '');
 }

@@ -1,11 +1,14 @@
-/** JSON patches (RFC 6902) become strategic merges: Talos takes them for configs of one document only, and generates others since 1.12. */
+/**
+ * Converts JSON patches (RFC 6902) to strategic merges. Talos accepts JSON patches only for single-document configs, and generates
+ * multi-document configs since 1.12.
+ */
 import { stringify } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
 import { plainDocuments } from '../../../spec/import/plain-yaml.ts';
 import { mergeOfOperations } from '../../../spec/import/talhelper/operations.ts';
 import { migrateConfig, type MigrateOptions, type Migration } from '../../../talos/migrate/migrate.ts';
 
-/** Undefined for any other text. */
+/** Returns undefined if the text is not a JSON patch. */
 export function operationsIn(text: string): readonly unknown[] | undefined {
   const [operations] = plainDocuments(text);
   return Array.isArray(operations) ? operations : undefined;
@@ -20,12 +23,16 @@ export function migrateOperations(
   if (merge === undefined) {
     const stuck = operations.filter((operation) => mergeOfOperations(stringify([operation])) === undefined);
     const which = stuck.length === 0 ? 'its operations build on each other' : stuck.map(describeOperation).join(', ');
-    throw new IchorError('invalid-input', `${file} is ${refusal}, and no merge surely does the same: ${which}`, {
-      hint: 'Nothing was changed. Write it as a strategic merge: the keys as in the config, with their values.',
-    });
+    throw new IchorError(
+      'invalid-input',
+      `${file} is ${refusal}, and it cannot be safely converted to a merge: ${which}`,
+      {
+        hint: 'Nothing was changed. Write it as a strategic merge: the keys as in the config, with their values.',
+      },
+    );
   }
   const migrated = migrateConfig(merge, options);
-  // Lines of the merge are none of the file.
+  // Report everything at line 1, since the merge's line numbers do not match the file's.
   const atTop = { path: '', line: 1 };
   return {
     text: migrated.text,

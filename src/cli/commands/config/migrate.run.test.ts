@@ -60,7 +60,7 @@ test('a patch for all nodes stays one that workers take; what is for control pla
   const { code, stderr } = await migrate(FOR_ALL, '--write');
 
   expect(code).toBe(0);
-  expect(stderr).toContain('KubeAPIServerConfig, KubeProxyConfig: only control planes take that');
+  expect(stderr).toContain('KubeAPIServerConfig, KubeProxyConfig: only control planes accept this');
   const [all, own] = [fileIn('all.yaml'), fileIn('all.controlplane.yaml')];
   expect(own).toContain('# for people');
   expect(refusals({ controlplane: [all, own], worker: [all] })).toEqual([]);

@@ -57,7 +57,7 @@ function differenceOf({ own, controlPlanes }: MigratedTexts, { from, to }: Migra
   return [own, ...(controlPlanes === undefined ? [] : [controlPlanes])].map(difference).join('');
 }
 
-/** The new file first: what leaves the old one must be somewhere. */
+/** Writes the new file first, so that a failure cannot lose the moved documents. */
 async function write(context: IchorContext, { own, controlPlanes }: MigratedTexts): Promise<void> {
   if (
     controlPlanes !== undefined &&
@@ -65,9 +65,9 @@ async function write(context: IchorContext, { own, controlPlanes }: MigratedText
   ) {
     throw new IchorError(
       'invalid-input',
-      `${controlPlanes.file} exists already, and what is for control planes was to go there`,
+      `${controlPlanes.file} exists already, so the control plane settings cannot be written to it`,
       {
-        hint: 'Nothing was changed. Rename that file, or write --control-planes when all of the patch is for them.',
+        hint: 'Nothing was changed. Rename that file, or add --control-planes if the whole patch is for control planes.',
       },
     );
   }

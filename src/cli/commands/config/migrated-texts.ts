@@ -1,4 +1,4 @@
-/** Splits the result of a migration into files: documents that only control planes accept go into one beside the file for all nodes. */
+/** Splits a migrated patch, moving documents that only control planes accept into a separate file. */
 import { basename, dirname, extname, join } from 'node:path';
 import { plainDocuments } from '../../../spec/import/plain-yaml.ts';
 import { divideByRole } from '../../../talos/migrate/by-role.ts';
@@ -14,7 +14,7 @@ export interface MigratedText {
 export interface MigratedTexts {
   /** The migrated text. */
   readonly own: MigratedText;
-  /** Only when there is something for all nodes, too. */
+  /** Present only if the patch has both shared and control-plane-only documents. */
   readonly controlPlanes?: MigratedText;
   readonly notices: readonly MigrationNotice[];
 }
@@ -23,7 +23,7 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
   const { all, controlPlanes, kinds } = divideByRole(own.text);
   if (isForControlPlanes || controlPlanes === '' || plainDocuments(own.text).some(isWholeConfig))
     return { own, notices: [] };
-  const why = `${kinds.join(', ')}: only control planes take that, and workers refuse their config for it`;
+  const why = `${kinds.join(', ')}: only control planes accept this, and a worker would reject its config`;
   const notice = (message: string): readonly MigrationNotice[] => [{ path: '', line: 1, message }];
   if (all === '')
     return {

@@ -13,7 +13,7 @@ export async function runPatch(this: IchorContext, flags: PatchFlags, file: stri
   const patches = await readPatches(this, flags.patch);
   const { text, warnings, notices } = withVisible(this, patches, () => patchConfig(config, patches, flags.talos));
   for (const warning of warnings) say(this, `warning: ${warning.message}`);
-  // Places in the result would mislead, because the user has not seen it yet.
+  // Omit positions: they refer to the result, which the user has not seen yet.
   for (const notice of notices)
     say(this, renderConfigFinding({ ...notice, position: undefined }, file, talkColours(this)));
   const output = namedFileOf(flags.output);

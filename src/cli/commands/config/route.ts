@@ -1,4 +1,4 @@
-/** `ichor config …`: Talos' own machinery, without a cluster file. Options are named as talosctl names them. */
+/** `ichor config …`: machine config tools that need no cluster file. Flags have the same names as in talosctl. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { NEWEST } from '../../../catalog/versions.ts';
 import { BRIEFS } from '../../commands.ts';
@@ -78,8 +78,16 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
       ),
       outputDir: text('Folder, also for a single file', 'FOLDER'),
       outputTypes: { ...texts('Only these: controlplane, worker, talosconfig', 'TYPE'), variadic: ',' },
-      withDocs: { kind: 'boolean', brief: 'Explain each field in comments: only talosctl does', default: false },
-      withExamples: { kind: 'boolean', brief: 'Add examples in comments: only talosctl does', default: false },
+      withDocs: {
+        kind: 'boolean',
+        brief: 'Explain each field in comments (not supported; use talosctl)',
+        default: false,
+      },
+      withExamples: {
+        kind: 'boolean',
+        brief: 'Add examples in comments (not supported; use talosctl)',
+        default: false,
+      },
       version: { kind: 'enum', values: ['v1alpha1'], brief: 'Version of the config format', default: 'v1alpha1' },
       force: { kind: 'boolean', brief: 'Overwrite files that exist', default: false },
     },
@@ -162,7 +170,7 @@ export interface MigrateFlags extends OutputFlags {
   readonly to: string;
   readonly links: boolean;
   readonly write: boolean;
-  /** All of the text is for control planes. */
+  /** True if the whole patch is for control planes. */
   readonly controlPlanes: boolean;
 }
 

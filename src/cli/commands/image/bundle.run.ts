@@ -60,7 +60,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
     {
       folder: resolve(this.cwd, flags.to),
       plans: [...new Set(nodes.map(planOf))],
-      // A stick that stays at its Talos is the ISO that is wanted; the node's own is only for nodes without.
+      // Nodes with their own boot media get that ISO through `media`. Include the regular ISO only if another node needs it.
       assets: kept.length === nodes.length ? assets.filter((name) => name !== 'iso') : assets,
       media: assets.includes('iso') ? kept.map((node) => mediaImageOf(cluster, node)) : [],
       firstBoot: nodes.flatMap((node) => (node.meta === undefined ? [] : firstBootImageOf(cluster, node))),
@@ -117,7 +117,7 @@ function factoryOf(nodes: readonly NodeSpec[]): string {
   });
 }
 
-/** The files for their first boot. */
+/** The assets that the nodes need for their first boot. */
 function assetsOf(nodes: readonly NodeSpec[]): readonly BundledAssetName[] {
   const media = nodes.flatMap(({ boot }) => mediaOf(boot));
   const isNetwork = media.includes('pxe') || media.includes('http');
@@ -128,7 +128,7 @@ function assetsOf(nodes: readonly NodeSpec[]): readonly BundledAssetName[] {
   return assets;
 }
 
-/** Of the pods that try add-ons, and of workloads that Ichor itself describes. Those of charts and manifests are theirs. */
+/** Images of add-on test pods and of workloads that Ichor defines. Images in charts and manifests are not included. */
 function addonImages(cluster: Cluster): readonly string[] {
   const recipes = recipesOf(cluster);
   const own = recipes.flatMap(({ objects }) =>
@@ -140,7 +140,7 @@ function addonImages(cluster: Cluster): readonly string[] {
   ];
 }
 
-/** Of the wanted Kubernetes version, under the names by which Talos pulls them (its constants). */
+/** The Kubernetes images for the configured versions, named as in Talos' constants. */
 function kubernetesImages(nodes: readonly NodeSpec[]): readonly string[] {
   return [...new Set(nodes.map(({ kubernetes }) => kubernetes))].flatMap((version) => [
     `ghcr.io/siderolabs/kubelet:${version}`,

@@ -1,7 +1,4 @@
-/**
- * `ichor image bundle …`: everything that a cluster is installed from, as a folder that can be carried into a closed network and served
- * there.
- */
+/** `ichor image bundle …`: packs a cluster's images into a folder, and serves it in an air-gapped network. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { fileArgument, takingFile } from '../../file-argument.ts';
 import type { IchorContext } from '../../context.ts';

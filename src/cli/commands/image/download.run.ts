@@ -20,7 +20,7 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
   print(this, copy ?? file.path);
 }
 
-/** Under the final name there is the whole file or nothing. */
+/** Copies the image atomically, through a temporary file. */
 async function copyTo(path: string, file: { readonly path: string; readonly url: string }): Promise<string> {
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory() === true;
   const target = isFolder ? join(path, new URL(file.url).pathname.split('/').at(-1) ?? 'image') : path;

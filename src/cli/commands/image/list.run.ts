@@ -114,7 +114,7 @@ export async function runSchematic(this: IchorContext, flags: ImageFlags): Promi
   const texts = new Map<string, { readonly nodes: string[]; readonly text: string | undefined }>();
   for (const { node, image } of images) {
     const known = texts.get(image.schematicId);
-    // One that the spec names by its id has no text here.
+    // A schematic that the spec names only by id has no text.
     const text = image.schematic === undefined ? undefined : schematicId(image.schematic).canonical;
     if (known === undefined) texts.set(image.schematicId, { nodes: [node.name], text });
     else known.nodes.push(node.name);
@@ -140,7 +140,7 @@ async function planned(context: IchorContext, flags: ImageFlags): Promise<readon
   const cluster = await requireCluster(context, flags.file);
   return selectNodes(cluster, flags.node).map((node) => {
     const image = imageOf(cluster, node);
-    // A stick may stay at another image (`boot.media`), and only boot media carry META.
+    // Use the boot media's URLs: `boot.media` may pin another image, and only boot media carry META.
     const { urls, explain, findings } = firstBootImageOf(cluster, node);
     const { pxe, uki, diskImage, qcow2 } = urls;
     const media = {

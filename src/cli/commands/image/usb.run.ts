@@ -48,7 +48,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
   const refusals = mediaRefusals(device, { imageBytes: size });
   if (refusals.length > 0)
     throw new IchorError('refused', `${device.path} is not written to: ${refusals.join('; ')}`, {
-      hint: '`ichor image usb NODE` without --device lists the disks that may be.',
+      hint: '`ichor image usb NODE` without --device lists the usable disks.',
     });
   say(this, `${describeBlockDevice(device)}\nAll that is on it will be lost.`);
   const given = flags.confirm?.filter((word) => word.replace(/^publish:/, '') !== factoryHost(node)) ?? [];

@@ -66,7 +66,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);
 }
 
-/** Under another name `apply` would not find it, and make a second bundle. Undefined without a cluster file that can be read. */
+/** The bundle path from the local cluster file, if it is readable. With any other path, `apply` would create a second bundle. */
 async function secretsNamedHere(context: IchorContext): Promise<string | undefined> {
   return existsSync(resolve(context.cwd, defaultFile(context.cwd)))
     ? (await loadFile(context)).cluster?.secrets
@@ -105,7 +105,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
   return wholeBundle(await readInput(context, file), file);
 }
 
-/** Half a bundle is none: what is missing is named, with what it would take. */
+/** Extracts a complete bundle, or throws an error that lists the missing secrets. */
 function wholeBundle(config: string, source: string): SecretsBundle {
   const extraction = bundleFromMachineConfig(config, source);
   if (extraction.kind === 'bundle') return extraction.bundle;

@@ -20,7 +20,7 @@ export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: s
   const { form, recipients } = await encryptFile(optionsOf(this, file, flags));
   say(
     this,
-    `${file}: encrypted (${form}) for ${recipients.join(', ')}. What Git or a backup has of it in the clear stays there: rotate what was ever committed.`,
+    `${file}: encrypted (${form}) for ${recipients.join(', ')}. Unencrypted copies in Git or in backups remain, so rotate any secret that was ever committed.`,
   );
 }
 
@@ -28,7 +28,7 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
   const content = await decryptFile(resolve(this.cwd, file), identitiesOf(this));
   const to = namedFileOf(flags.to);
   if (to === undefined) {
-    // Data for a program goes out as it is; on a terminal it is text.
+    // Escape control characters only on a terminal.
     const text = new TextDecoder().decode(content);
     this.process.stdout.write(this.process.stdout.isTTY === true ? safeText(text, false) : text);
     return;

@@ -1,4 +1,4 @@
-/** The machine config of a running node, read over its Talos API: where a lost bundle is still whole. Nothing of it is shown. */
+/** Reads a running node's machine config over the Talos API, to recover a lost bundle. The config is never printed. */
 import { resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import { decodePem } from '../../../secrets/bundle.ts';

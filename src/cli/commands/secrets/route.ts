@@ -1,4 +1,4 @@
-/** `ichor secrets …`: the cluster's bundle and other files of secrets: made, taken over, checked, encrypted, opened. */
+/** `ichor secrets …`: generates, imports, checks, encrypts and decrypts the bundle and other secret files. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { tagOf } from '../../../catalog/version.ts';
 import { NEWEST } from '../../../catalog/versions.ts';
