@@ -30,14 +30,14 @@ export function contains(network: Cidr, ip: Ip): boolean {
   return network.ip.kind() === ip.kind() && matches(ip, network);
 }
 
-/** `contains` over text; false when either is no address. */
+/** Like `contains`, for strings. Returns false if either is invalid. */
 export function isInside(ipText: string, networkText: string): boolean {
   const ip = parseIp(ipText);
   const network = parseCidr(networkText);
   return ip !== undefined && network !== undefined && contains(network, ip);
 }
 
-/** A filter of Talos: subnets take addresses in, and those with `!` leave them out; of two that fit, the later one counts. */
+/** Applies a Talos subnet filter: plain entries include addresses, `!` entries exclude them, and the last match wins. */
 export function passes(ip: string, subnets: readonly string[]): boolean {
   const fitting = subnets.filter((subnet) => {
     const text = subnet.replace(/^!/, '');
@@ -60,7 +60,7 @@ export function hasHostBits(cidr: Cidr): boolean {
   return networkOf(cidr) !== `${cidr.ip.toString()}/${cidr.prefix}`;
 }
 
-/** The address at an offset from the network's; undefined past its end (in IPv4 the broadcast address counts as such). */
+/** The network address plus `offset`. Undefined if that is outside the network or is the IPv4 broadcast address. */
 export function addressAt(cidr: Cidr, offset: number): string | undefined {
   const bits = bitsOf(cidr.ip) - cidr.prefix;
   if (offset < 0 || (bits < 32 && offset > 2 ** bits - (bitsOf(cidr.ip) === 32 && bits > 1 ? 2 : 1))) return undefined;
@@ -95,7 +95,7 @@ function byteMask(bitsLeft: number): number {
   return bitsLeft <= 0 ? 0 : (0xff << (8 - bitsLeft)) & 0xff;
 }
 
-/** The host of a URL, an IPv6 address without its brackets; empty for a text that is none. */
+/** The host of a URL, without IPv6 brackets. Empty if the URL is invalid. */
 export function hostOfUrl(url: string): string {
   return URL.canParse(url) ? new URL(url).hostname.replaceAll(/^\[|\]$/g, '') : '';
 }
@@ -105,5 +105,5 @@ export function isLinkLocal(text: string): boolean {
   return isInside(text, 'fe80::/10');
 }
 
-/** Its last label begins with a letter, so a mistyped IPv4 address is no name. */
+/** The last label must start with a letter, so that a mistyped IPv4 address does not match. */
 export const DNS_NAME = /^(?:[a-zA-Z0-9][\w-]*\.)*[a-zA-Z][\w-]*\.?$/;

@@ -2,7 +2,10 @@
 import { findHardware } from '../catalog/hardware/hardware.ts';
 import type { NodeSpec } from './model.ts';
 
-/** By its `proxmox` block, or a guest profile under `hardware`. The platform proves nothing: VMs boot `metal`, and machines `nocloud`. */
+/**
+ * True if the node has a `proxmox` block or a guest profile under `hardware`. The platform is no guide: VMs can boot `metal`, and physical
+ * machines `nocloud`.
+ */
 export function isVirtual({ proxmox, hardware }: Pick<NodeSpec, 'proxmox' | 'hardware'>): boolean {
   const isGuest = (name: string): boolean => {
     const lookup = findHardware(name);

@@ -15,12 +15,12 @@ import { schemaKeys } from './schema/keys.ts';
 type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 type JsonObject = Readonly<Record<string, Json>>;
 
-/** Draft 7: what the YAML language server of editors knows best. */
+/** Uses draft 7, which the YAML language server supports best. */
 export function clusterJsonSchema(): JsonObject {
   const generated: unknown = z.toJSONSchema(documentSchema, { target: 'draft-7', io: 'input', unrepresentable: 'any' });
   const schema = layered(described(asJson(generated)));
   if (!isRecord(schema)) return {};
-  // A base file may bring everything but the format.
+  // Only `ichor` is required, because a base file may supply everything else.
   return { ...schema, $id: SCHEMA_URL, required: ['ichor'] };
 }
 
@@ -40,7 +40,7 @@ function described(root: Json): Json {
     const [inner, entry] = [walk(schema, path), entries.get(path)];
     if (entry === undefined || !isRecord(inner)) return inner;
     const description = /^(none|required)/.test(entry[1]) ? entry[0] : `${entry[0]} Default: ${entry[1]}.`;
-    // Draft 7 ignores what stands beside a $ref.
+    // Draft 7 ignores the siblings of a $ref.
     return '$ref' in inner ? { description, allOf: [inner] } : { ...inner, description };
   };
   const below = (keyword: string, value: Json, path: string): Json => {
@@ -63,7 +63,7 @@ function described(root: Json): Json {
   return isRecord(whole) ? { ...whole, definitions } : root;
 }
 
-/** In every object with known keys: lists get their `key+`, and keys that need not be there may be `null`. */
+/** Adds the layering syntax to every object: `key+` for lists, and `null` for optional keys. */
 function layered(schema: Json): Json {
   if (Array.isArray(schema)) return schema.map(layered);
   if (!isRecord(schema)) return schema;
@@ -92,7 +92,7 @@ function nullable(schema: Json): Json {
   return { ...said, anyOf: [...branches, { type: 'null' }] };
 }
 
-/** Completion for the one list whose entries come from the catalogue. */
+/** Adds the catalogue's profile names as completions for `hardware`. */
 function fromCatalogue(schema: Json): Json {
   return isRecord(schema) ? { ...schema, items: { type: 'string', enum: HARDWARE.map(({ name }) => name) } } : schema;
 }
@@ -113,7 +113,7 @@ const SHARED: JsonObject = Object.fromEntries(
   ]),
 );
 
-/** `null` and `key+` are there for layers, as everywhere. */
+/** Allows `null` and `key+` for layering, like the rest of the schema. */
 function featureSchema({ title, options }: FeatureDefinition): Json {
   const own = Object.entries(options).flatMap(([name, option]): readonly (readonly [string, Json])[] => [
     [name, optionSchema(option)],
@@ -128,7 +128,7 @@ function featureSchema({ title, options }: FeatureDefinition): Json {
 }
 
 function optionSchema({ kind, brief, values }: FeatureOption): Json {
-  // Where a reference is allowed in place of the value, or several forms are, the loader checks the value.
+  // Options that accept a reference or several forms get no type here; the loader validates them.
   const type = kind === 'boolean' || kind === 'number' ? { type: [kind, 'null'] } : {};
   return { description: brief, ...type, ...(values === undefined ? {} : { examples: values }) };
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the cluster file with the base files below it, and lays classes under nodes. The result is still a tree: every value
- * keeps the place and the layer that set it.
+ * Reads the cluster file and its base files, and merges classes into nodes. The result is a tree in which every value keeps its source
+ * position and layer.
  */
 import { dirname, join } from 'node:path';
 import type { SourcePosition } from '../base/errors.ts';
@@ -16,7 +16,7 @@ import { plainKey, treeAt, type Entry, type MapTree, type Tree } from './tree.ts
 export type ReadFile = (path: string) => string | undefined;
 
 export interface Layers {
-  /** Base files and the file itself as one; absent when nothing could be read. */
+  /** The file merged with its base files. Absent if nothing could be read. */
   readonly tree?: MapTree;
   readonly findings: readonly Finding[];
 }
@@ -54,7 +54,7 @@ export interface ResolvedNodes {
   readonly tree: MapTree;
   /** Class names of each node, base first. */
   readonly classes: ReadonlyMap<string, readonly string[]>;
-  /** Nodes with a class that does not exist and resembles none: its values are unknown. */
+  /** Nodes whose class does not exist and has no close match, so their inherited values are unknown. */
   readonly classless: ReadonlySet<string>;
   /** Nodes whose `labels` remove the label by which Talos keeps control planes out of load balancers. */
   readonly balanced: ReadonlySet<string>;
@@ -84,7 +84,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(laid, nulls.note) });
     findings.push(...replacedLists([tree, ...classLayers(tree, chain), node]));
   }
-  // Whether a null in a class removes something is seen on the nodes that use the class.
+  // Nulls in a class are checked through the nodes that use the class.
   const rest = settleMap(withoutKeys(tree, ['classes', 'nodes']), nulls.note);
   const settled = new Map(rest.entries);
   for (const key of ['classes', 'nodes']) {
@@ -103,7 +103,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
   };
 }
 
-/** Nulls by their place: one in a class may remove something on one node and nothing on another. */
+/** Tracks nulls by source position, because a null in a class may remove a value on one node and nothing on another. */
 class NullLedger {
   readonly #removing = new Set<string>();
   readonly #all = new Map<string, { readonly key: string; readonly where: SourcePosition }>();
@@ -117,7 +117,7 @@ class NullLedger {
   idle(): readonly Finding[] {
     return [...this.#all].flatMap(([place, { key, where }]) => {
       if (this.#removing.has(place)) return [];
-      const message = `\`${key}\` is empty: that removes what is inherited, and nothing is`;
+      const message = `\`${key}\` is empty, which removes an inherited value, but nothing is inherited`;
       return [
         {
           ...byRule('null-removes-nothing'),
@@ -138,7 +138,7 @@ interface Reading {
 interface FileLayer {
   readonly path: string;
   readonly isBase: boolean;
-  /** The files that led here, to notice a circle. */
+  /** The files that led here, for cycle detection. */
   readonly chain: readonly string[];
   readonly where?: SourcePosition;
 }
@@ -263,7 +263,7 @@ function classChain(
   return guess === undefined ? [] : chainFrom(tree, guess).names;
 }
 
-/** The class and those below it, base first. A circle is cut where it closes. */
+/** The class and its ancestors, base first. Stops at a cycle. */
 function chainFrom(tree: MapTree, start: string): { readonly names: readonly string[]; readonly isCircle: boolean } {
   const names: string[] = [];
   let current: string | undefined = start;

@@ -1,6 +1,6 @@
 /**
- * Reads the cluster file with its layers, checks it, makes the model and lints it. Every problem is reported at
- * once, each at its place with the lines around it. Nothing but `readFile` touches the outside.
+ * Reads the cluster file and its layers, validates it, builds the model and lints it. All problems are reported together, each with a position
+ * and code frame. The only I/O is `readFile`.
  */
 import type { SourcePosition } from '../base/errors.ts';
 import { invisibleCharacters } from '../base/yaml-mistakes.ts';
@@ -23,12 +23,12 @@ export interface LoadOptions {
 }
 
 export interface LoadResult {
-  /** Present when the file could be read in full; `findings` may still hold errors of the lint: ask `hasErrors` before acting on it. */
+  /** Present if the whole file could be read. `findings` may still contain lint errors, so check `hasErrors` before acting. */
   readonly cluster?: Cluster;
   /** The part of the file that is understood, even if other parts are wrong: for checks only, never to act on. */
   readonly understood?: Cluster;
   readonly findings: readonly Finding[];
-  /** Puts other findings about the same file in its order, each once and with the lines around it. */
+  /** Sorts further findings about this file by position, removes duplicates and adds code frames. */
   readonly framed: (findings: readonly Finding[]) => readonly Finding[];
 }
 
@@ -47,7 +47,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
     ({ finding }) => isWholeFile || finding.rule !== 'missing-key',
   );
   const meant = asMeant(layers.tree, checked);
-  // A misspelt key hides that its value is wrong. Anything that is missing now was left out, and is reported already.
+  // Validate again, because a misspelt key can hide an invalid value. Keys missing now were removed as invalid and are already reported.
   const hiddenBefore =
     checked.length === 0
       ? []
@@ -105,7 +105,7 @@ function checkDocument(tree: MapTree): Checked {
   return { issues: findingsOf(documentSchema, tree, result.error.issues) };
 }
 
-/** An invisible character is most often the reason for another error in its line; alone it may be intended. */
+/** An invisible character is an error if its line has another error, which it probably caused. Otherwise it may be intended. */
 function invisibleIn(sources: ReadonlyMap<string, string>, found: readonly Finding[]): readonly Finding[] {
   const wrongLines = new Set(
     found.flatMap(({ severity, where }) => (severity === 'error' && where ? [`${where.file}\0${where.line}`] : [])),
@@ -121,14 +121,14 @@ function invisibleIn(sources: ReadonlyMap<string, string>, found: readonly Findi
   );
 }
 
-/** Places that are reported already: wrong values, and the right names of misspelt keys. */
+/** The paths already reported: invalid values, and the intended names of misspelt keys. */
 function leftOutPaths(checked: readonly PlacedFinding[]): ReadonlySet<string> {
   return new Set(
     checked.flatMap(({ path, meant }) => (meant === undefined ? [path] : [path, meant])).map((path) => path.join('\0')),
   );
 }
 
-/** The cluster is undefined when a required value was left out as wrong; that is reported already. */
+/** Returns no cluster if a required value was removed as invalid, which is already reported. */
 async function makeCluster(
   options: LoadOptions & { readonly readRecorded: ReadFile },
   tree: MapTree,
@@ -161,7 +161,7 @@ async function makeCluster(
   return { cluster: made.cluster, classless: resolved.classless, findings: [...resolved.findings, ...made.findings] };
 }
 
-/** In the order of the file, each once, with the lines around it. */
+/** Sorts findings by position, removes duplicates and adds code frames. */
 function framed(
   found: readonly Finding[],
   sources: ReadonlyMap<string, string>,
@@ -190,7 +190,7 @@ function framed(
     });
 }
 
-/** The value at the place of such a finding must not be printed, also not by other findings near it. */
+/** The value at such a finding must be hidden, even in the code frames of nearby findings. */
 function isSecretRule(rule: RuleId): boolean {
   return ['secret-as-text', 'secret-in-patch', 'secret-in-values'].includes(rule);
 }

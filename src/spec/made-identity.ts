@@ -1,10 +1,10 @@
 /**
- * What a virtual machine is called by its network and firmware when Ichor makes it and the file names nothing: the same however often it
- * is made anew, so that leases, reservations and licences stay its own.
+ * Default MACs and UUIDs for the VMs that Ichor creates. They are deterministic, so a recreated VM keeps its leases, reservations and
+ * licences.
  */
 import { createHash } from 'node:crypto';
 
-/** From a range that belongs to no vendor: under Proxmox' own BC:24:11 every host draws at random. */
+/** Uses a locally administered MAC, because Proxmox hosts assign addresses under BC:24:11 at random. */
 export function madeMac(cluster: string, vmid: number, card = 0): string {
   return [
     '02',
@@ -14,7 +14,7 @@ export function madeMac(cluster: string, vmid: number, card = 0): string {
   ].join(':');
 }
 
-/** In the form of version 8 (RFC 9562), whose bits are free to choose. */
+/** A version 8 UUID (RFC 9562), whose bits are application-defined. */
 export function madeUuid(cluster: string, vmid: number): string {
   const hex = digest('uuid', cluster, vmid);
   return [hex.slice(0, 8), hex.slice(8, 12), `8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(

@@ -6,8 +6,8 @@ import type { Entry, ListTree, MapTree, Tree } from './tree.ts';
 import { isNull, plainKey } from './tree.ts';
 
 /**
- * `over` on top of `under`. A `null` and a `key+` without a counterpart stay in the result, because another layer may still be put under
- * it; `settle` clears them at the end.
+ * Merges `over` onto `under`. An unmatched `null` or `key+` is kept, because another layer may still be merged underneath; `settle` clears
+ * them at the end.
  */
 export function mergeTrees(under: MapTree, over: MapTree): MapTree {
   const entries = new Map(under.entries);
@@ -24,10 +24,10 @@ export function mergeTrees(under: MapTree, over: MapTree): MapTree {
   return { kind: 'map', entries, origin: over.origin };
 }
 
-/** Told of every null that is dropped; `removes` says whether it took something away. */
+/** Called for every dropped null. `removes` is true if the null removed an inherited value. */
 export type NullWatcher = (key: string, entry: Entry, removes: boolean) => void;
 
-/** Drops what was removed and gives `key+` its plain name. */
+/** Drops null entries and renames `key+` to `key`. */
 export function settleMap(tree: MapTree, onNull: NullWatcher): MapTree {
   const entries = new Map<string, Entry>();
   for (const [key, entry] of tree.entries) {
@@ -64,7 +64,7 @@ function mergeValues(below: Tree | undefined, over: Tree): Tree {
 
 interface Appending {
   readonly over: Entry;
-  /** There is a value under the plain name in a layer below, or the key itself is plain: then the result is the whole list. */
+  /** True if this or a lower layer uses the plain key, so the result is the complete list and no longer an append. */
   readonly isExact: boolean;
 }
 

@@ -40,14 +40,14 @@ type SecretPlace =
   | { readonly kind: 'sops'; readonly path: string; readonly key: string }
   | { readonly kind: 'exec'; readonly command: readonly string[] };
 
-/** Where the API server of a control plane listens, unless a patch moves it. */
+/** The API server's port on a control plane, unless a patch changes it. */
 export const KUBERNETES_API_PORT = 6443;
 
 export interface Endpoint {
   readonly url: string;
   readonly host: string;
   readonly port: number;
-  /** What answers at the host when it is no node and no VIP of this cluster. */
+  /** Describes the service at the host, if the host is not a node or VIP of this cluster. */
   readonly outside?: string;
 }
 
@@ -60,11 +60,11 @@ export type Cni =
 export interface CniWants {
   readonly product: 'cilium' | 'calico' | 'chart' | 'manifests';
   readonly version?: string;
-  /** Of the chart; of Calico, the spec of its Installation. They override those that Ichor sets. */
+  /** Chart values or, for Calico, the Installation spec. They override Ichor's defaults. */
   readonly values?: Readonly<Record<string, unknown>>;
-  /** Paths (the folder of the cluster file is before them already) and addresses. */
+  /** URLs, and paths already resolved against the cluster file's folder. */
   readonly manifests?: readonly string[];
-  /** Of the person's own. */
+  /** A chart supplied by the user. */
   readonly chart?: ChartWants;
   /** Another source for Cilium's chart. */
   readonly mirror?: ChartMirror;
@@ -124,20 +124,20 @@ export interface DiskSelector {
   readonly name?: string;
   readonly modalias?: string;
   readonly uuid?: string;
-  /** A CEL expression, Talos' own. */
+  /** A Talos CEL expression. */
   readonly match?: string;
 }
 
 export interface Install {
   readonly disk?: DiskSelector;
-  /** `/dev/…`; allowed, linted. */
+  /** A `/dev/…` path. Allowed, but lint warns about unstable names. */
   readonly device?: string;
   readonly wipe: boolean;
 }
 
 export interface ImageWants {
   readonly extensions: readonly string[];
-  /** Of the extensions that are pinned, by short name. */
+  /** The digests of pinned extensions, by short name. */
   readonly digests?: Readonly<Record<string, string>>;
   readonly kernelArgs: readonly string[];
   readonly schematic?: string;
@@ -152,7 +152,7 @@ export interface ImageWants {
   readonly arch: Arch;
 }
 
-/** One network link in Talos' own words, checked only as far as Ichor needs to know the effective network. */
+/** A network link in Talos' config format, validated only as far as needed to compute the effective network. */
 export interface Link {
   readonly name?: string;
   readonly mac?: string;
@@ -194,28 +194,28 @@ export interface Patch {
   readonly origin: Origin;
   /** For a patch that is written as YAML in the cluster file: its content, read together with the file. */
   readonly written?: WrittenPatch;
-  /** Its text has values of the node, so other nodes get another text from the same place. */
+  /** True if node values were substituted, so the same source position gives a different text for each node. */
   readonly isOfNode?: boolean;
 }
 
 export interface WrittenPatch {
   readonly value: unknown;
-  /** The place of the value at a path, or of the nearest thing above it. */
+  /** The source position of the value at a path, or of its nearest existing parent. */
   place(path: readonly (string | number)[]): SourcePosition | undefined;
 }
 
 export interface Feature {
   readonly name: string;
-  /** Of the cluster; of its first node where only classes or nodes name it. */
+  /** The cluster-level options, or the first node's if only classes or nodes enable the feature. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** All options of nodes whose class, or which themselves, say something of it. */
+  /** The full options of each node that configures the feature itself or through its class. */
   readonly ofNodes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  /** Names of the nodes that get it; all when the spec names none. */
+  /** The nodes that get the feature. Defaults to all nodes. */
   readonly nodes: readonly string[];
   readonly origin: Origin;
 }
 
-/** For people: only `ichor runbook` reads them. */
+/** Free-form notes for operators, used only by `ichor runbook`. */
 export interface MachineNotes {
   readonly description?: string | undefined;
   readonly location?: string | undefined;
@@ -238,10 +238,10 @@ export interface NodeSpec {
   readonly rebootMode?: RebootMode;
   /** `address: unmanaged`: Ichor configures no link, and `address` only says where the node answers. The VIP goes on `link`. */
   readonly hasUnmanagedLinks?: true;
-  /** `hostname: unmanaged`: the config names no host, unless a patch does. */
+  /** `hostname: unmanaged`: the config sets no hostname, unless a patch does. */
   readonly hasUnmanagedHostname?: true;
   readonly identity: Identity;
-  /** The link that carries `address`, by name; without it the link with the first MAC. */
+  /** The name of the link that carries `address`. Defaults to the link with the first MAC. */
   readonly link?: string;
   readonly links: readonly Link[];
   readonly nameservers: readonly string[];
@@ -250,7 +250,7 @@ export interface NodeSpec {
   readonly install: Install;
   readonly hardware: readonly string[];
   readonly image: ImageWants;
-  /** META values of its boot media. They are no part of `image`: an installer carries none. */
+  /** META values for the node's boot media. They are separate from `image`, because an installer has none. */
   readonly meta?: readonly { readonly key: number; readonly value: string }[];
   readonly volumes: readonly Volume[];
   readonly labels: Readonly<Record<string, string>>;
@@ -269,35 +269,37 @@ export interface NodeSpec {
 }
 
 export interface Limits {
-  /** Workers that may be in disruption at once; at least 1. */
+  /** The number of workers that may be disrupted at once; at least 1. */
   readonly maxUnavailable: number;
-  /** Goes first, alone: the others wait until it is back and well. */
+  /** The node that is changed first, alone. The others wait until it is healthy again. */
   readonly canary?: string;
-  /** Groups that go one after the other; nodes in none go last. */
+  /** Groups of nodes that are changed in order. Nodes in no wave come last. */
   readonly waves?: readonly Wave[];
-  /** When nodes may be taken away; absent: at any time. */
+  /** The times at which nodes may be disrupted. Default: any time. */
   readonly windows?: readonly MaintenanceWindow[];
 }
 
 export interface Wave {
-  /** Named in the file, or found by their labels. */
+  /** The nodes listed by name or matched by labels. */
   readonly nodes: readonly string[];
-  /** In place of those of the cluster. */
+  /** Overrides the cluster's windows. */
   readonly windows?: readonly MaintenanceWindow[];
 }
 
 export interface MaintenanceWindow {
-  /** On which it opens; 0 is Sunday. */
+  /** The weekdays on which the window opens; 0 is Sunday. */
   readonly days: readonly number[];
-  /** Minutes after midnight. Where `to` is not later, it is on the next day. */
+  /** Minutes after midnight. If `to` is not after `from`, the window ends on the next day. */
   readonly from: number;
   readonly to: number;
   /** IANA name: `Europe/Berlin`. */
   readonly timezone: string;
 }
 
-/** Has to pass before a node is taken away, and again when it is back. */
-/** A command is a program with its arguments; it starts in the folder of the cluster file. */
+/**
+ * A check that must pass before a node goes down, and again when it is back. A command is a program with its arguments, run in the cluster
+ * file's folder.
+ */
 export type Gate =
   | GateCommands
   | (GateCommands & ({ readonly http: string } | { readonly command: readonly string[] }));
@@ -313,7 +315,7 @@ interface GateCommands {
 /** A warning that the file accepts. */
 export interface Acceptance {
   readonly rule: string;
-  /** Absent: for every node, and for the cluster as a whole. */
+  /** If absent, the entry covers every node and the cluster as a whole. */
   readonly nodes?: readonly string[] | undefined;
   readonly reason: string;
 }
@@ -336,10 +338,10 @@ export interface Cluster {
   readonly accept?: readonly Acceptance[];
   readonly features: readonly Feature[];
   readonly gitops?: Readonly<Record<string, unknown>>;
-  /** Secrets that outlive the cluster, and the encrypted file that has them, resolved against the file's folder. */
+  /** Secrets that outlive the cluster, and their encrypted file. The path is resolved against the cluster file's folder. */
   readonly keep?: { readonly secrets: readonly string[]; readonly file: string };
   readonly backup?: BackupWants;
-  /** In place of the images that Ichor's own short-lived pods run. */
+  /** Overrides the images of Ichor's short-lived pods. */
   readonly podImages?: { readonly test?: string; readonly helm?: string };
   /** Digests of the manifests and charts beside the file, by path. */
   readonly addonFiles?: Readonly<Record<string, string>>;
@@ -349,7 +351,7 @@ export interface Cluster {
   readonly literal?: readonly string[];
   /** In spec order: the first control plane of this list is the one that is bootstrapped. */
   readonly nodes: readonly NodeSpec[];
-  /** Where the value at `path` (keys from the root of the file's own form, `['nodes','cp-1','address']`) was set. */
+  /** The origin of the value at a cluster file path, such as `['nodes','cp-1','address']`. */
   originOf(path: readonly (string | number)[]): Origin | undefined;
 }
 
@@ -359,7 +361,7 @@ export function controlPlanes<Node extends Pick<NodeSpec, 'role'>>(cluster: {
   return cluster.nodes.filter((node) => node.role === 'controlplane');
 }
 
-/** The wanted IP of a node where the spec knows it. */
+/** A node's static or reserved IP, if it has one. */
 export function wantedIp({
   address,
 }: {

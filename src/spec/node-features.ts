@@ -34,7 +34,7 @@ export interface NodeFeature {
 export interface ResolvedFeature {
   readonly name: string;
   readonly options: FeatureOptions;
-  /** As in the cluster file. */
+  /** Per-node options, as in `Feature.ofNodes`. */
   readonly ofNodes?: Readonly<Record<string, FeatureOptions>>;
 }
 
@@ -59,11 +59,11 @@ export interface InstalledFeature {
   readonly definition: FeatureDefinition;
   readonly addon: FeatureAddon;
   readonly wants: InstallWants;
-  /** Of the nodes that have it. */
+  /** One entry for each node that has the feature. */
   readonly uses: readonly FeatureUse[];
 }
 
-/** Those whose part in the cluster Ichor installs. */
+/** The features whose in-cluster components Ichor installs. */
 export function installedFeatures(cluster: Cluster): readonly InstalledFeature[] {
   return inOrder(cluster.features).flatMap((feature) => {
     const wants = installWants(feature.options);
@@ -84,7 +84,7 @@ export interface FeatureManifests {
   readonly objects: readonly FeatureDocument[];
 }
 
-/** The parts of the features in the cluster, in spec order; they are the same for every node. */
+/** The features' Kubernetes objects, in spec order. They are the same for every node. */
 export function manifestsOf(cluster: Cluster): readonly FeatureManifests[] {
   return inOrder(cluster.features).flatMap((feature) => {
     const lookup = findFeature(feature.name);
@@ -96,7 +96,7 @@ export function manifestsOf(cluster: Cluster): readonly FeatureManifests[] {
   });
 }
 
-/** Files for the parts of the feature outside of the machine configs; none for a feature that the file does not have. */
+/** The files that a feature needs outside the machine configs. Empty if the feature is not enabled. */
 export function featureFiles(cluster: Cluster, name: string): readonly FeatureFile[] {
   const found = cluster.nodes.flatMap((node) =>
     featuresOf(cluster, node).filter(({ feature }) => feature.name === name),
@@ -104,7 +104,7 @@ export function featureFiles(cluster: Cluster, name: string): readonly FeatureFi
   return found[0]?.definition.files?.(found.map(({ use }) => use)) ?? [];
 }
 
-/** The parts that the node gets only after it has come up, by feature. */
+/** The gates that hold back feature settings until the node is up. */
 export function gatesOf(
   cluster: Cluster,
   node: NodeSpec,
@@ -115,7 +115,7 @@ export function gatesOf(
   });
 }
 
-/** Undefined for a feature that waits for none, or for a volume. */
+/** The feature named by `after`. Undefined if `after` is unset or names a volume. */
 export function featureBefore(features: readonly Feature[], { options }: Feature): Feature | undefined {
   const after = options['after'];
   return features.find(({ name }) => name === after);
@@ -170,7 +170,7 @@ function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<
   };
 }
 
-/** How a patch opens a control plane to workloads: up to Talos 1.13, and from 1.14 on. */
+/** Matches a patch that allows workloads on control planes, in the formats before and since Talos 1.14. */
 const OPENS_CONTROL_PLANE = /allowSchedulingOn\w+"?:\s*true|kubernetes\.io\/control-plane"?:\s*\{?\s*"?\$patch/;
 
 function taintsOf(cluster: Cluster, { role, taints, patches }: NodeSpec): NonNullable<FeatureUse['node']['taints']> {
@@ -230,7 +230,7 @@ export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImagePart
 
 export interface FeatureSecret {
   readonly feature: string;
-  /** Where a class or a node says it. */
+  /** Set if the reference is in a node's own options. */
   readonly node?: string;
   /** Keys below the feature: `['authKey']`, `['environment', 'TS_CLIENT_SECRET']`. */
   readonly path: readonly string[];
@@ -268,7 +268,7 @@ export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) =
   });
 }
 
-/** The variables of patches are opened with them. */
+/** Adds patch variables as a pseudo-feature, so that they are resolved with the features' secrets. */
 function withVariables({ features, variables }: Cluster): readonly ResolvedFeature[] {
   return variables === undefined ? features : [...features, { name: VARIABLES, options: variables }];
 }

@@ -4,9 +4,9 @@ import { createPatchReader, mapAt, valueAt, type PatchDocument } from './patch-f
 import { isRelativeSize, parseSize } from './size.ts';
 
 export interface DeclaredVolume extends Volume {
-  /** `volumes:` does not name it. */
+  /** True if only a patch declares the volume. */
   readonly isFromPatch?: true;
-  /** It is a directory or a whole disk, so no partition is sized for it. */
+  /** True for a directory or whole-disk volume, which has no partition to size. */
   readonly isUnpartitioned?: true;
 }
 

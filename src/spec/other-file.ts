@@ -5,7 +5,7 @@ export interface OtherFile {
   readonly hint: string;
 }
 
-/** By its keys: the tool to which the file belongs. */
+/** Identifies another tool's file by its top-level keys. */
 export function otherFile(keys: ReadonlySet<string>): OtherFile | undefined {
   if (keys.has('ichor')) return undefined;
   if (keys.has('version') && keys.has('machine'))

@@ -1,4 +1,4 @@
-/** Reads YAML into a tree in which every value knows its place and its layer. */
+/** Parses YAML into a tree that records each value's source position and layer. */
 import { LineCounter, isAlias, isCollection, isMap, isNode, isPair, isScalar, isSeq, stringify, visit } from 'yaml';
 import type { Document, Node, Pair, YAMLMap, YAMLSeq } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
@@ -20,7 +20,7 @@ import {
 } from './tree.ts';
 
 export interface ParsedFile {
-  /** Absent when the file is no YAML mapping. */
+  /** Absent if the file is not a YAML mapping. */
   readonly tree?: MapTree;
   readonly findings: readonly Finding[];
 }
@@ -70,7 +70,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
   return { tree: mapTree(reading, root, []), findings };
 }
 
-/** Aliases without an anchor: the parser does not report them, and the values that they should bring would be missing in silence. */
+/** Reports aliases without an anchor. The parser ignores them, so their values would be silently missing. */
 function looseAliases(reading: Reading): readonly Finding[] {
   const findings: Finding[] = [];
   visit(reading.document, {
@@ -203,7 +203,7 @@ function patchTree(reading: Reading, item: unknown, path: Path): Tree {
   return { kind: 'scalar', value, origin, written: writtenPatch(reading, item) };
 }
 
-/** Keeps hold of the patch's own nodes, not of the whole file's. */
+/** Retains only the patch's YAML nodes, not those of the whole file. */
 function writtenPatch({ file, lines, document }: Reading, item: YAMLMap | YAMLSeq): WrittenPatch {
   return {
     value: plainYaml(document, item),
@@ -211,7 +211,7 @@ function writtenPatch({ file, lines, document }: Reading, item: YAMLMap | YAMLSe
   };
 }
 
-/** The offset of the deepest thing on the path that exists. */
+/** The offset of the deepest existing node on the path. */
 export function offsetIn(root: Node | null, path: Path): number {
   for (let length = path.length; length > 0 && isCollection(root); length -= 1) {
     const part = path.slice(0, length);
@@ -225,14 +225,14 @@ export function offsetIn(root: Node | null, path: Path): number {
   return root?.range?.[0] ?? 0;
 }
 
-/** Where the text of a block scalar begins: below its `|`, at its own indentation. */
+/** The start of a block scalar's text: the line below its `|`, after the indentation. */
 function blockStart(reading: Reading, offset: number): SourcePosition {
   const { file, line } = positionOf(reading, offset);
   const below = reading.text.split('\n')[line] ?? '';
   return { file, line: line + 1, column: below.length - below.trimStart().length + 1 };
 }
 
-/** Blanks at its end stay: they may be the end of a block of text. */
+/** Keeps trailing whitespace, which may belong to a block scalar. */
 function dedent(source: string, columns: number): string {
   const margin = new RegExp(`^ {0,${columns}}`);
   const [first = '', ...rest] = source.split('\n');

@@ -1,6 +1,6 @@
 /**
- * What a node's patches say, for the lint and the effective network: each document as plain data with the place of every value.
- * This reads only; how patches are applied is Talos' business (`talos/`), and a text that is no YAML is reported, not guessed at.
+ * Parses a node's patches into plain documents with source positions, for lint and the effective network. Invalid YAML is reported. Applying
+ * patches is done in `talos/`.
  */
 import { LineCounter, type YAMLParseError } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
@@ -16,11 +16,11 @@ export { isRecord, listAt, mapAt, textsAt, valueAt } from '../talos/effective/wo
 export interface PatchDocument {
   /** The document's kind; `v1alpha1` for Talos' first document, which has none. */
   readonly kind: string;
-  /** `metadata`-like name of named documents. */
+  /** The document's `name`, if it has one. */
   readonly name?: string;
   readonly value: Readonly<Record<string, unknown>>;
   readonly patch: Patch;
-  /** The place of the value at a path, or of the nearest thing above it. */
+  /** The source position of the value at a path, or of its nearest existing parent. */
   place(path: Path): SourcePosition | undefined;
 }
 

@@ -4,7 +4,7 @@ import { scalarsAsWritten } from '../base/yaml-text.ts';
 import type { ResolvedFeature } from './node-features.ts';
 import type { NodeSpec } from './model.ts';
 
-/** They are opened together with the secrets of features, and travel with them under this name. */
+/** The pseudo-feature name under which variables are resolved and passed along with feature secrets. */
 export const VARIABLES = 'variables';
 
 export function variablesIn(resolved: readonly ResolvedFeature[]): ReadonlyMap<string, string> {
@@ -12,10 +12,7 @@ export function variablesIn(resolved: readonly ResolvedFeature[]): ReadonlyMap<s
   return new Map(Object.entries(found).map(([name, value]) => [name, String(value)]));
 }
 
-/**
- * The patch with their values. Each value becomes part of a text, even if it has YAML characters in it: no value can change the YAML around
- * it.
- */
+/** Substitutes variables inside scalars, so that YAML syntax in a value cannot change the patch's structure. */
 export function filledPatch(text: string, variables: ReadonlyMap<string, string>): string {
   if (variables.size === 0 || ![...variables.keys()].some((name) => text.includes(`\${${name}}`))) return text;
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
@@ -34,7 +31,7 @@ export function filledPatch(text: string, variables: ReadonlyMap<string, string>
   return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n');
 }
 
-/** Fills in the placeholders for a node's own values. They are no secrets, so the loader does it, and every rule sees the result. */
+/** Fills in the `${ichor.…}` placeholders. They are not secret, so the loader fills them and every rule sees the result. */
 export function withNodeValues(node: NodeSpec): NodeSpec {
   const values = new Map([
     ['ichor.node', node.name],
@@ -50,7 +47,7 @@ export function withNodeValues(node: NodeSpec): NodeSpec {
   return { ...node, patches };
 }
 
-/** `port: ${PORT}` asks for a number. */
+/** Converts numbers and booleans, because `port: ${PORT}` needs a number. */
 function wordOf(text: string): string | number | boolean {
   if (text === 'true' || text === 'false') return text === 'true';
   return /^(0|[1-9]\d{0,14})$/.test(text) ? Number(text) : text;

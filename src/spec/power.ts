@@ -10,7 +10,7 @@ export interface PowerSpec {
   readonly shelly?: Plug;
   readonly tasmota?: Plug;
   readonly command?: PowerCommands;
-  /** False: nobody is asked. */
+  /** False turns off prompts for manual power actions. */
   readonly manual: false | { readonly [Key in 'on' | 'off' | 'bootMenu']?: string | undefined };
   /** The firmware tries the network first. */
   readonly netboot: boolean;
@@ -21,7 +21,7 @@ export interface PowerSpec {
   readonly offMs: number;
   readonly bootMs: number;
   readonly console?: string;
-  /** For the lint of secrets. */
+  /** The raw input, which lint checks for plaintext secrets. */
   readonly written?: unknown;
 }
 
@@ -29,7 +29,7 @@ export const DEVICE_KINDS = ['redfish', 'ipmi', 'amt', 'pikvm', 'shelly', 'tasmo
 export type DeviceKind = (typeof DEVICE_KINDS)[number];
 
 export interface Device {
-  /** Empty where the file's `address` is none; lint reports that. */
+  /** Empty if `address` is invalid, which lint reports. */
   readonly host: string;
   readonly port: number;
   readonly isTls: boolean;
@@ -37,7 +37,7 @@ export interface Device {
   readonly login?: { readonly username?: string; readonly secret: SecretReference };
   /** SHA-256, lower-case hexadecimal without colons. */
   readonly fingerprint?: string;
-  /** Path, as seen from where the cluster file was named. */
+  /** The CA file's path, resolved against the cluster file's folder. */
   readonly ca?: string;
   readonly isInsecure?: boolean;
   readonly system?: string;
@@ -47,7 +47,7 @@ export interface Device {
 
 export interface Plug extends Device {
   readonly outlet: number;
-  /** Its MAC address, lower-case hexadecimal without colons. */
+  /** The plug's MAC address, in lower-case hexadecimal without colons. */
   readonly id?: string;
   readonly acRestore: boolean;
   readonly minWatts?: number;
@@ -57,7 +57,7 @@ export type PowerCommands = { readonly [Verb in 'status' | 'on' | 'off' | 'boot'
   readonly env: Readonly<Record<string, SecretReference>>;
 };
 
-/** Of a node without the key. */
+/** The settings of a node without a `power` key. */
 export const DEFAULT_POWER: PowerSpec = { manual: {}, netboot: false, offMs: 10_000, bootMs: 20 * 60_000 };
 
 const PORTS: Readonly<Record<DeviceKind, { readonly plain: number; readonly tls: number; readonly isTls: boolean }>> = {
@@ -93,7 +93,7 @@ export function powerOf(written: PowerInput, file: string): PowerSpec {
   };
 }
 
-/** Where a person sees the machine's screen: a URL, or a command that opens its serial console. */
+/** The machine's console: a URL, or a command that opens the serial console. */
 export function consoleOf({ console: own, pikvm, redfish, amt, ipmi }: PowerSpec): string | undefined {
   if (own !== undefined) return own;
   if (pikvm !== undefined) return `${urlOf(pikvm)}/kvm/`;
@@ -110,7 +110,7 @@ export function startsItself({ wol, shelly, tasmota, command, redfish, ipmi, pik
   return device !== undefined || shelly?.acRestore === true || tasmota?.acRestore === true;
 }
 
-/** Without a path. */
+/** The device's base URL, without a path. */
 function urlOf({ host, port, isTls }: Pick<Device, 'host' | 'port' | 'isTls'>): string {
   const name = host.includes(':') ? `[${host}]` : host;
   return `${isTls ? 'https' : 'http'}://${name}${port === (isTls ? 443 : 80) ? '' : `:${port}`}`;

@@ -22,7 +22,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
       const lost = inherited.filter((item) => !own.includes(item));
       inherited = own;
       const where = keyWhereAt(layer, path);
-      // An empty list drops all entries: it has no other use.
+      // An empty list can only be meant to drop all entries, so it is not reported.
       if (lost.length === 0 || own.length === 0 || where === undefined) continue;
       const key = path.at(-1) ?? '';
       findings.push({

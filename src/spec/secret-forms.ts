@@ -1,15 +1,15 @@
-/** Texts that are secret by their form, wherever people write them: keys, and addresses with a login or a token in them. */
+/** Recognises secrets by their format: keys, and URLs that contain a login or token. */
 
 export interface FormedSecret {
   readonly text: string;
-  /** A name for it, as of a variable: `PRIVATE_KEY`. */
+  /** A suggested variable name, such as `PRIVATE_KEY`. */
   readonly name: string;
   /** For messages: `a private key`. */
   readonly what: string;
 }
 
 interface Form extends Omit<FormedSecret, 'text'> {
-  /** Its first group is the secret. */
+  /** The first capture group is the secret. */
   readonly pattern: RegExp;
 }
 
@@ -18,7 +18,7 @@ const LOGIN = { name: 'PASSWORD', what: 'a login' };
 
 const FORMS: readonly Form[] = [
   { ...PRIVATE_KEY, pattern: /(-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----)/gs },
-  // The base64 of `-----BEGIN`, in which Talos and Kubernetes keep keys. A certificate looks the same at first.
+  // Base64-encoded PEM, as Talos and Kubernetes store keys. Certificates match too, and are filtered out later.
   { ...PRIVATE_KEY, pattern: /(LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*)/g },
   { name: 'AGE_KEY', what: 'a key of age', pattern: /(AGE-SECRET-KEY-[A-Z0-9-]{20,})/g },
   { name: 'TS_AUTHKEY', what: 'a key of Tailscale', pattern: /(tskey-[a-z]+-[A-Za-z0-9-]{6,})/g },
@@ -36,7 +36,7 @@ export function secretsByForm(text: string): readonly FormedSecret[] {
   );
 }
 
-/** `${NAME}`, `$NAME`, `$(NAME)`, or stars in place of what was there. */
+/** True for an empty text, `${NAME}`, `$NAME`, `$(NAME)` or a value redacted with asterisks. */
 export function isReferenceText(text: string): boolean {
   return text === '' || /^\$(?:\{[^}]*\}|\w+|\([^)]*\))$/.test(text) || /^\*+$/.test(text);
 }

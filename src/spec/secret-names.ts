@@ -1,18 +1,18 @@
 /** Names under which people keep secrets, in configs and in the environment. */
 
-/** As whole words of a key: `privateKey`, `access_token`; `secretName` and `keyFile` only refer to one. */
+/** Matches whole key names such as `privateKey` and `access_token`, but not `secretName` or `keyFile`, which only refer to a secret. */
 export function isSecretKey(key: string): boolean {
   return SECRET_KEY.test(key);
 }
 
-/** `TS_AUTHKEY`, `DB_PASS` */
+/** Matches variable names such as `TS_AUTHKEY` and `DB_PASS`. */
 export function isSecretVariable(name: string): boolean {
   return SECRET_VARIABLE.test(name);
 }
 
 /**
- * Any key under which a text has a secret itself: `adminPassword`, `db_password`, `DB_PASS`. Others of the same words only name something:
- * `existingSecret`, `topologyKey`, and the `key` of a toleration.
+ * Matches any key that holds a secret: `adminPassword`, `db_password`, `DB_PASS`. Excludes keys that only name something: `existingSecret`,
+ * `topologyKey`, a toleration's `key`.
  */
 export function isSecretWord(key: string): boolean {
   return isSecretKey(key) || (/^[A-Z][A-Z0-9_]*$/.test(key) ? isSecretVariable(key) : SECRET_WORD.test(key));

@@ -6,7 +6,7 @@ import type { SecretReference } from './model.ts';
 export const SECRET_HINT =
   'Write a reference: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}. If this file was ever committed, change the secret.';
 
-/** Undefined when the value is no reference. Paths become relative to the folder of `file`. */
+/** Returns undefined if the value is not a reference. Paths are resolved against the folder of `file`. */
 export function parseSecretReference(value: unknown, file: string): SecretReference | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
   const entries = Object.entries(value).filter(([key]) => key !== 'ephemeral');
@@ -30,7 +30,7 @@ function placeOf(entries: readonly (readonly [string, unknown])[], file: string)
     : { kind: 'sops', path: beside(file, content.slice(0, hash)), key: content.slice(hash + 1) };
 }
 
-/** A path that is written in `file`, relative to where `file` itself was named. */
+/** Resolves `path` against the folder of `file`. */
 export function beside(file: string, path: string): string {
   return isAbsolute(path) ? path : join(dirname(file), path);
 }

@@ -3,7 +3,7 @@
 const DECIMAL = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
 const BINARY = ['B', 'KIB', 'MIB', 'GIB', 'TIB', 'PIB'];
 
-/** Bytes, or undefined when it is no size. A fraction is rounded down to a whole byte. */
+/** Returns the size in bytes, rounded down, or undefined if the text is not a size. */
 export function parseSize(text: string): bigint | undefined {
   const match = /^\s*(\d+)(?:\.(\d{1,9}))?\s*([KMGTP]?i?B?)\s*$/i.exec(text);
   if (match === null) return undefined;
@@ -21,7 +21,7 @@ export function isRelativeSize(text: string): boolean {
   return /^-.*[a-z]$/i.test(text) && parseSize(text.slice(1)) !== undefined;
 }
 
-/** What a relative size comes to where `freeBytes` are free when Talos makes the volume (`PartitionSpec.ResolveMaxSize`). */
+/** Resolves a relative size, given the free space when Talos creates the volume (`PartitionSpec.ResolveMaxSize`). */
 export function relativeBytes(text: string, freeBytes: bigint): bigint {
   const share = SHARE.exec(text)?.[1];
   const part = share === undefined ? (parseSize(text.slice(1)) ?? 0n) : (freeBytes * BigInt(share)) / 100n;

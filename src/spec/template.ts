@@ -1,4 +1,4 @@
-/** The cluster file that `ichor init` writes: complete, commented, and sound but for the values that only its owner knows. */
+/** The cluster file that `ichor init` writes: complete, commented, and valid except for placeholders that the user must fill in. */
 import { kubernetesRange, recommendedRelease, RELEASES } from '../catalog/versions.ts';
 import { compareVersions, minorOf, parseVersion, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
@@ -16,7 +16,7 @@ export interface TemplateMachine {
 
 export interface TemplateOptions {
   readonly name: string;
-  /** A number when nothing is known of them. At least one. */
+  /** The machines, or just their count. At least one is required. */
   readonly controlPlanes: number | readonly TemplateMachine[];
   readonly workers: number | readonly TemplateMachine[];
   readonly subnet?: string;
@@ -32,12 +32,12 @@ export interface TemplateOptions {
 export const PLACEHOLDER_MAC = '00:00:00:00:';
 export const PLACEHOLDER_SERIAL = 'CHANGE-ME';
 
-/** For a cluster without workers. Talos gives control planes this label, and MetalLB announces from no node that has it. */
+/** Used in clusters without workers. MetalLB does not announce from nodes with this label, which Talos gives to control planes. */
 export const LOAD_BALANCER_LINE =
   'labels: { node.kubernetes.io/exclude-from-external-load-balancers: null } # and serve load balancers';
 
 const DEFAULT_SUBNET = '192.168.1.0/24';
-/** Offsets in the subnet: low enough for a /27, apart enough to be read. */
+/** Address offsets in the subnet. They fit in a /27, and keep the roles easy to tell apart. */
 const OFFSETS = { gateway: 1, vip: 10, controlplane: 11, worker: 21 };
 
 export function renderTemplate(options: TemplateOptions): string {
@@ -160,14 +160,14 @@ function addressIn(subnet: string, offset: number): string {
   });
 }
 
-/** The newest patch that is known of a minor: `1.13` alone names no release. */
+/** Expands a minor such as `1.13` to its recommended patch release. */
 export function fullVersion(talos: string): string {
   parseVersion(talos);
   if (/^v?\d+\.\d+\.\d+/.test(talos)) return tagOf(talos);
   return recommendedRelease(talos);
 }
 
-/** For a Talos version that the catalogue does not know: the newest known release of Kubernetes that works with it; no version is invented. */
+/** The default Kubernetes version of a Talos release. For an unknown Talos, returns the newest known Kubernetes release that is compatible. */
 export function kubernetesFor(talos: string): string {
   const range = kubernetesRange(talos);
   if (range.default !== undefined) return range.default;

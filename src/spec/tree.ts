@@ -1,6 +1,6 @@
 /**
- * A YAML file as a tree in which every value knows where it was written and in which layer. What the keys mean is the schema's business,
- * how layers combine is `merge.ts`, how a text becomes a tree is `parse-tree.ts`.
+ * A YAML file as a tree that records each value's source position and layer. See the schema for the keys, `merge.ts` for layering and
+ * `parse-tree.ts` for parsing.
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Layer, Origin, WrittenPatch } from './model.ts';
@@ -15,7 +15,7 @@ export interface MapTree {
 }
 
 export interface Entry {
-  /** Where the key is written: unknown keys are shown there. */
+  /** The key's position, used to report unknown keys. */
   readonly keyWhere: SourcePosition;
   readonly value: Tree;
 }
@@ -29,14 +29,14 @@ export interface ListTree {
 export interface ScalarTree {
   readonly kind: 'scalar';
   readonly value: ScalarValue;
-  /** On a null that removed an inherited value. */
+  /** True if this is a null that removed an inherited value. */
   readonly removes?: boolean;
-  /** On the text of a patch that is YAML in the file itself. */
+  /** Set if this is the text of a patch written as inline YAML. */
   readonly written?: WrittenPatch;
   readonly origin: Origin;
 }
 
-/** A key of the path from the root of a file. */
+/** The keys and list indices from the root of a file to a value. */
 export type Path = readonly (string | number)[];
 
 /** The tree at a path; a key that was written with a trailing `+` is found by its plain name too. */
@@ -46,7 +46,7 @@ export function treeAt(tree: Tree, path: Path): Tree | undefined {
   return current;
 }
 
-/** Where the key at the end of a path is written. */
+/** The source position of a path's last key. */
 export function keyWhereAt(tree: Tree, path: Path): SourcePosition | undefined {
   const parent = treeAt(tree, path.slice(0, -1));
   const key = String(path.at(-1));
@@ -59,7 +59,7 @@ export function plainValue(tree: Tree): unknown {
   if (tree.kind === 'scalar') return tree.value;
   if (tree.kind === 'list') return tree.items.map(plainValue);
   const entries = [...tree.entries].filter(([, { value }]) => !isNull(value));
-  // Not by assignment: a key may be `__proto__`.
+  // Avoid assignment, because a key may be `__proto__`.
   return Object.fromEntries(entries.map(([key, { value }]) => [plainKey(key), plainValue(value)]));
 }
 
@@ -79,7 +79,7 @@ export function layerOf(outer: Layer, path: Path): Layer {
   return outer;
 }
 
-/** Paths of lists of patches: at cluster, class or node. */
+/** True if the path is a `patches` list at cluster, class or node level. */
 export function isPatchList(path: Path): boolean {
   const depth = path[0] === 'classes' || path[0] === 'nodes' ? 3 : 1;
   return path.length === depth && plainKey(String(path.at(-1))) === 'patches';

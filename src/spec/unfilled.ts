@@ -1,6 +1,6 @@
 /**
- * Values that nobody filled in: a template's `${NAME}` that would be sent to a machine unchanged, and a variable that is empty. Talos
- * expands nothing in a config but a few names in the URLs that it asks for.
+ * Finds unfilled values: `${NAME}` placeholders that would reach a machine unchanged, and empty variables. Talos expands only a few names, in
+ * URLs that it fetches.
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
@@ -13,7 +13,7 @@ export interface Unfilled {
   readonly kind: 'placeholder' | 'empty';
 }
 
-/** In a document of a machine config or a part of one. `literal` are texts that are meant literally. */
+/** Finds unfilled values in a config document or fragment, ignoring the texts in `literal`. */
 export function unfilledIn(document: unknown, literal: readonly string[] = []): readonly Unfilled[] {
   const meant = new Set(literal);
   const known = new Set(environmentOf(document).map((entry) => entry.split('=')[0] ?? ''));
@@ -37,7 +37,7 @@ export function unfilledFinding(
         }
       : {
           rule: 'unresolved-placeholder' as const,
-          message: `\`${text}\` would be sent unchanged: a machine config is no template`,
+          message: `\`${text}\` would be sent unchanged: a machine config is not a template`,
           hint: text.startsWith('${ichor.')
             ? NODE_VALUES
             : `Write the value; for a secret, say under \`variables\` where it is. ${meant}`,
@@ -54,12 +54,12 @@ const PASSED_ON: ReadonlySet<string | number> = new Set(['content', 'contents', 
 const NODE_VALUES =
   'A patch can use ${ichor.node}, ${ichor.talos}, ${ichor.kubernetes} and, unless the address is `dhcp`, ${ichor.address}.';
 
-/** Whether a text can hold any of it: most configs do not, and the walk is spared. */
+/** A quick pre-check that lets most configs skip the full search. */
 export function mayBeUnfilled(text: string): boolean {
   return text.includes('${') || /^\s*- ["']?[A-Za-z_][A-Za-z0-9_]*=["']?$/m.test(text);
 }
 
-/** `${NAME}`, `${var.name}`, `${{ secrets.NAME }}`; `$${NAME}` is how templates write it when it is meant. */
+/** Matches `${NAME}`, `${var.name}` and `${{ secrets.NAME }}`, but not the escaped `$${NAME}`. */
 const PLACEHOLDER = /(?<!\$)\$\{(?:\{\s*[A-Za-z_][\w.-]*\s*\}|[A-Za-z_][\w.-]*)\}/;
 const VARIABLE = /(?<!\$)\$\{([A-Z][A-Z0-9_]*)\}/g;
 /** Names that Talos itself replaces: `talos.config=https://…?uuid=${uuid}`, and `code` in its OAuth flow. */
@@ -86,7 +86,7 @@ function ofWord(value: string): string | undefined {
   return OF_TALOS.has(text) && value.includes('://') ? undefined : text;
 }
 
-/** Scripts and containers have variables of their own, and so do files for a program whose environment the same document gives. */
+/** Finds a placeholder in multi-line text. Ignores scripts, and variables defined in the text or in the document's environment. */
 function ofText(text: string, known: ReadonlySet<string>): string | undefined {
   const [ofNode] = /\$\{ichor\.\w+\}/.exec(text) ?? [];
   if (ofNode !== undefined) return ofNode;

@@ -10,7 +10,7 @@ import { valueAt } from './patch-facts.ts';
 import { beside } from './secret-reference.ts';
 import type { Path } from './tree.ts';
 
-/** Puts one map in the place of each `values` of the document that is a path or a list. */
+/** Replaces each `values` that is a path or a list with the merged map. */
 export function readValuesFiles(input: AssembleInput): readonly Finding[] {
   const { document } = input;
   const installs = (owner: readonly string[], features: object = {}) =>

@@ -5,7 +5,7 @@ export function hasKubeVip({ features }: Pick<Cluster, 'features'>): boolean {
   return features.some(({ name, nodes }) => name === 'kube-vip' && nodes.length > 0);
 }
 
-/** For the configs of control planes. */
+/** The VIP to put in control plane configs. Undefined if kube-vip announces it. */
 export function vipOfTalos(cluster: Pick<Cluster, 'features' | 'network'>): string | undefined {
   return hasKubeVip(cluster) ? undefined : cluster.network.vip;
 }

@@ -1,15 +1,12 @@
-/**
- * The virtual machine that carries a node, in Proxmox VE's own words. With `api` it is Ichor's to make; without, it was made by other
- * means and is only described.
- */
+/** A node's virtual machine, in Proxmox VE terms. Ichor creates the VM if `api` is set; otherwise this only describes an existing VM. */
 import type { SecretReference } from './model.ts';
 
 export interface CardSettings {
   readonly bridge?: string;
-  /** 0: without a tag. */
+  /** 0 means untagged. */
   readonly vlan?: number;
   readonly firewall?: boolean;
-  /** 1: that of the bridge. */
+  /** 1 means the bridge's MTU. */
   readonly mtu?: number;
 }
 
@@ -19,10 +16,10 @@ export interface VmNic extends CardSettings {
   readonly isMacDerived: boolean;
 }
 
-/** Its own card settings are those of the card that has the node's address. */
+/** The inherited `CardSettings` apply to the card that has the node's address. */
 export interface VirtualMachine extends CardSettings {
   readonly api?: ProxmoxApi;
-  /** The Proxmox host (its "node") on which it is made. It may have moved since. */
+  /** The Proxmox host ("node") on which the VM is created. The VM may have migrated since. */
   readonly host?: string;
   /** The hosts that the file lets Ichor choose `host` from. */
   readonly hosts?: readonly string[];
@@ -35,17 +32,17 @@ export interface VirtualMachine extends CardSettings {
   readonly memoryBytes?: bigint;
   readonly balloonBytes?: bigint;
   readonly diskBytes?: bigint;
-  /** Has disks besides the one that `diskBytes` is of. */
+  /** True if the VM has disks besides the system disk. */
   readonly hasMoreDisks: boolean;
   readonly disks?: readonly VmDataDisk[];
   /** Absent: the VM's devices are left as they are. */
   readonly hostpci?: readonly VmPciDevice[];
-  /** Names of USB mappings. Absent as above. */
+  /** Names of USB mappings. If absent, the VM's USB devices are left unchanged. */
   readonly usb?: readonly string[];
   readonly tpm?: boolean;
   /** `order=2,up=30` */
   readonly startup?: string;
-  /** Entries of `disks` and `hostpci` that Ichor cannot act on, in words. */
+  /** Entries of `disks` and `hostpci` that Ichor cannot apply, each with the reason. */
   readonly ignored?: readonly { readonly key: 'disks' | 'hostpci'; readonly why: string }[];
   /** Memory of the host that no guest may be given. */
   readonly hostReserveBytes?: bigint;
@@ -57,7 +54,7 @@ export interface VirtualMachine extends CardSettings {
   readonly machine?: 'q35' | 'i440fx';
   readonly bios?: 'seabios' | 'ovmf';
   readonly scsihw?: string;
-  /** Absent: as the image has qemu-guest-agent or not. */
+  /** Defaults to whether the image has qemu-guest-agent. */
   readonly agent?: boolean;
   readonly onboot?: boolean;
   readonly protection?: boolean;
@@ -66,7 +63,7 @@ export interface VirtualMachine extends CardSettings {
 }
 
 export interface VmDataDisk {
-  /** Also its serial number in Proxmox. `data-disk.ts` says how Talos finds it. */
+  /** Also the disk's serial number in Proxmox. See `data-disk.ts` for how Talos finds the disk. */
   readonly name: string;
   readonly sizeBytes: bigint;
   readonly storage?: string;
@@ -75,20 +72,20 @@ export interface VmDataDisk {
 
 export interface VmPciDevice {
   readonly mapping: string;
-  /** By Proxmox' names: `{ pcie: '1' }`. */
+  /** Options with their Proxmox names, such as `{ pcie: '1' }`. */
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Where a Proxmox API is, and how one gets in. Any host of a Proxmox cluster answers for all. */
+/** The address and credentials of a Proxmox API. Any host of a Proxmox cluster can serve the whole cluster. */
 export interface ProxmoxApi {
   readonly host: string;
   readonly port: number;
-  /** `USER@REALM!NAME=SECRET`, or the secret alone where `tokenId` names the rest. */
+  /** `USER@REALM!NAME=SECRET`, or only the secret if `tokenId` is set. */
   readonly token?: SecretReference;
   readonly tokenId?: string;
-  /** SHA-256 of the certificate, lower-case hexadecimal without colons: only that one is taken. */
+  /** Pins the server certificate by its SHA-256, in lower-case hexadecimal without colons. */
   readonly fingerprint?: string;
-  /** File with the authority that signed it, as seen from where the cluster file was named; the system's own when both are absent. */
+  /** The CA file, resolved against the cluster file's folder. Without `ca` and `fingerprint`, the system's CAs are used. */
   readonly ca?: string;
 }
 

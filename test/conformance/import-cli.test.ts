@@ -504,7 +504,7 @@ it('gives patch files beside the configs to the machines that their names mean, 
   expect(spec).toMatch(/^patches:\n(?: {2}.*\n)*? {2}- "@talos\/patches\/all.yaml"/m);
   expect(spec).toMatch(/^ {2}controlplane:\n(?: {4}.*\n)*? {6}- "@talos\/patches\/cp.yaml"/m);
   expect(notes).toContainEqual(
-    expect.objectContaining({ place: 'patches/work.yaml', reason: 'what it says is in the configs already' }),
+    expect.objectContaining({ place: 'patches/work.yaml', reason: 'its settings are in the configs already' }),
   );
   expect(notes).toContainEqual(expect.objectContaining({ place: 'patches/odd.yaml', kind: 'lost' }));
 });

@@ -75,7 +75,7 @@ it('patches that no node gets, and keys that Ichor does not know, are listed', a
 it.each([
   ['all/a.yaml.tpl', 'a: {{ randAlpha 5 }}\n', /all\/a\.yaml\.tpl:1 holds the Go template/],
   ['all/a.yaml', 'machine: { sysctl: {} }\n', /all\/a\.yaml does not fit the config of k8s-0/],
-  ['all/a.yaml', '- op: add\n', /all\/a\.yaml is no strategic merge patch/],
+  ['all/a.yaml', '- op: add\n', /all\/a\.yaml is not a strategic merge patch/],
   ['topf.yaml', 'clusterName: a\n', /topf\.yaml: clusterEndpoint/],
 ])('%s with %j is refused by its name, and nothing is written', async (path, content, message) => {
   writeFiles(folder, { [path]: content });

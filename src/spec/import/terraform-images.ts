@@ -19,11 +19,11 @@ export interface Resource {
 
 export interface StateImage {
   readonly resource: string;
-  /** `urls`: the provider has only computed its addresses. `schematic`: it has no version. */
+  /** `urls`: the provider only computed the image's URLs. `schematic`: a schematic without a Talos version. */
   readonly kind: 'disk' | 'iso' | 'urls' | 'schematic';
   readonly schematic: string;
   readonly talos?: string;
-  /** The name by which a VM refers to it. */
+  /** The volume id by which a VM refers to the image. */
   readonly volume?: string | undefined;
   readonly facts?: Pick<MachineFacts, 'installer' | 'arch'>;
 }
@@ -48,8 +48,8 @@ export function imagesIn(resources: readonly Resource[]): readonly StateImage[] 
 }
 
 /**
- * The disk image that a machine has started from: the one that its VM names, else the only one. An installer that somebody has chosen wins,
- * since upgrades commonly change only that.
+ * The installer of the disk image that a machine started from: the image its VM names, or else the only image. A custom installer in the
+ * config wins, since upgrades often change only that.
  */
 export function installerFor(
   configured: string | undefined,

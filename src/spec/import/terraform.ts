@@ -1,6 +1,6 @@
 /**
- * `terraform show -json`: the Talos clusters that Terraform keeps in its state, by what the siderolabs/talos provider says of them (machine
- * configs as they were sent, the secrets, schematics) and the virtual machines of the Proxmox providers beside them.
+ * Imports Talos clusters from `terraform show -json`: the applied configs, secrets and schematics of the siderolabs/talos provider, and the
+ * VMs of the Proxmox providers.
  */
 import { IchorError } from '../../base/errors.ts';
 import { isRecord, listAt, mapAt, valueAt } from '../patch-facts.ts';
@@ -16,9 +16,9 @@ import { imagesIn, installerFor, unusedImageNotes, type Resource, type StateImag
 import { effectiveOf } from './config-words.ts';
 
 export interface TerraformMachine {
-  /** Address of the resource that configured it. */
+  /** The address of the Terraform resource that configured the machine. */
   readonly resource: string;
-  /** Where Talos was reached. */
+  /** The address of the machine's Talos API. */
   readonly address: string;
   readonly config: string;
   /** The installer that `talos_machine` keeps the node at. */
@@ -41,14 +41,14 @@ export interface TerraformState {
 interface VirtualMachine {
   readonly name: string;
   readonly macs: readonly string[];
-  /** As its guest agent or cloud-init has them. */
+  /** IP addresses from the guest agent or cloud-init. */
   readonly addresses: readonly string[];
   readonly proxmox: PlainMap;
   /** The volumes that its disks and its CD drive were made from. */
   readonly media: readonly string[];
 }
 
-/** Virtual machines stay Terraform's: only what acts on Talos itself must go. */
+/** The resource types to remove from Terraform. VMs stay under Terraform's control. */
 const ACTS_ON_TALOS =
   /^talos_(machine|cluster|machine_configuration_apply|machine_bootstrap|machine_secrets|cluster_kubeconfig)$/;
 
@@ -92,7 +92,7 @@ export function readTerraform(text: string, name: string): TerraformState {
   };
 }
 
-/** The key also sets a sysctl, so the first plan would not be empty with it. */
+/** `rebootMode` is not imported, because it also sets a sysctl and the first plan would not be empty. */
 function rebootNotes({ address, values }: Resource): readonly ImportNote[] {
   if (asText(values['reboot_mode'])?.toLowerCase() !== 'powercycle') return [];
   return [
@@ -114,7 +114,7 @@ function kubernetesOf(resources: readonly Resource[]): string | undefined {
   return version !== undefined && tryParseVersion(version) !== undefined ? tagOf(version) : undefined;
 }
 
-/** The config of each machine, with its address, its image and its VM; and what of the state no node has got. */
+/** Returns each machine's config with its address, image and VM, and notes on the parts of the state that were not imported. */
 export function terraformConfigs(state: TerraformState): {
   readonly configs: readonly MachineConfig[];
   readonly notes: readonly ImportNote[];
@@ -135,7 +135,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
     virtualMachines.find(({ name }) => name.toLowerCase() === config.hostname) ??
     virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));
   const prefix = Number(virtual?.addresses.find((one) => one.startsWith(`${ip}/`))?.split('/')[1]);
-  // A machine that is none of the state's VMs has not started from their disk image.
+  // A machine that is not one of the state's VMs did not start from their disk image.
   const candidates = virtual === undefined && virtualMachines.length > 0 ? [] : images;
   const facts = {
     ...installerFor(effectiveOf(config).installer, candidates, virtual?.media ?? []),
@@ -175,7 +175,7 @@ function resourcesIn(module: PlainMap): readonly Resource[] {
   return [...own, ...recordList(module['child_modules']).flatMap(resourcesIn)];
 }
 
-/** bpg/proxmox, and telmate/proxmox with its older words. */
+/** Supports both bpg/proxmox and telmate/proxmox, whose attribute names differ. */
 function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[] {
   const name = asText(values['name']);
   const isBpg = type === 'proxmox_virtual_environment_vm';

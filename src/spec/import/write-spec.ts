@@ -89,11 +89,11 @@ function entryLines(key: string, value: unknown, { indent, remarks, comment }: E
   return withRemarks(indented(yamlOf({ [key]: value }), margin, ''), own, margin);
 }
 
-/** Without the line break at its end. A text of several lines stays exactly as it is, in a block where that can hold it. */
+/** Serialises a value without the final newline. Multi-line strings are preserved exactly, as block scalars if possible. */
 function yamlOf(value: unknown): string {
   const options = { compat: 'yaml-1.1', lineWidth: 0 } as const;
   const text = stringify(value, options);
-  // A block that keeps its last empty lines would also take those that follow it in the file.
+  // Avoid `|+` blocks, which would absorb the blank lines that follow them in the file.
   return (/[|>]\d?\+/.test(text) ? stringify(value, { ...options, blockQuote: false }) : text).replace(/\n$/, '');
 }
 
@@ -110,14 +110,14 @@ function patchLines(patches: readonly DraftPatch[], indent: number): readonly st
     const said = comment === undefined ? [] : [`${margin}# ${comment}`];
     if (reference !== undefined)
       return [...said, ...withRemarks([`${margin}- ${JSON.stringify(reference)}`], remarks, margin)];
-    // Beside the first line of a patch it would seem to be about that line.
+    // Move an inline comment above the patch, or it would seem to describe only the first line.
     const above = remarks.map(({ beside = [], ...rest }) => ({ ...rest, above: [...rest.above, beside].flat() }));
     const body = documentsOf(text).flatMap((document) => embedded(document, margin));
     return [...said, ...withRemarks(body, above, margin)];
   });
 }
 
-/** One patch a document: Talos applies the documents of a patch one after another. */
+/** Splits a patch into one patch per document, which is equivalent because Talos applies documents in order. */
 function documentsOf(text: string): readonly string[] {
   const parts = text
     .replaceAll('\r\n', '\n')
@@ -137,7 +137,7 @@ function readable(text: string): readonly unknown[] | undefined {
   }
 }
 
-/** The first form that reads back as the same: a part of this file, a block of text, or its values written anew. */
+/** Uses the first form that round-trips: inline YAML, a block scalar, or the re-serialised values. */
 function embedded(text: string, margin: string): readonly string[] {
   const body = text.replace(/^(?:[ \t]*\n)+/, '').replace(/\n(?:[ \t]*\n)*[ \t]*$/, '');
   const values = readable(text);
@@ -150,7 +150,7 @@ function embedded(text: string, margin: string): readonly string[] {
   return values.flatMap((value) => indented(yamlOf(value), margin, '- '));
 }
 
-/** Blanks at the end of a line stay: in a block they are a part of its text. */
+/** Keeps trailing spaces, which are significant in a block scalar. */
 function indented(text: string, margin: string, lead: string): readonly string[] {
   const inner = ' '.repeat(lead.length);
   return text.split('\n').map((line, index) => (line === '' ? '' : `${margin}${index === 0 ? lead : inner}${line}`));

@@ -18,10 +18,10 @@ export const addonValuesRule: ConfigRule = { name: 'the values of add-ons can wo
 
 interface Addon {
   readonly title: string;
-  /** The key of the cluster file that has `values` below it. */
+  /** The path of the cluster file key that contains `values`. */
   readonly key: readonly string[];
   readonly values: Fields | undefined;
-  /** Top-level keys under which an umbrella chart or a whole object has these values, and which the add-on itself does not have. */
+  /** Top-level keys that the add-on lacks, and that indicate values written for an umbrella chart or a whole object. */
   readonly wrappers: readonly string[];
   readonly problems?: (scene: ValuesScene) => readonly ValuesProblem[];
 }

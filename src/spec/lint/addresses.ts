@@ -29,7 +29,7 @@ export const addressRules: readonly LintRule[] = [
   { name: 'addresses, MACs, VM ids, UUIDs and serials are unique', check: checkDuplicates },
 ];
 
-/** The values with which every address is compared, each in one spelling. */
+/** The canonical addresses that each node address is checked against. */
 interface Taken {
   readonly subnet: Cidr | undefined;
   readonly reserved: readonly string[];
@@ -115,12 +115,12 @@ function checkAddress(
   return found;
 }
 
-/** With one control plane the VIP never moves: clusters run so, until there is a second one. */
+/** With a single control plane the VIP never moves, so this works until a second one is added. */
 function isOnlyControlPlane(cluster: LintedCluster, node: NodeSpec): boolean {
   return node.role === 'controlplane' && controlPlanes(cluster).length === 1;
 }
 
-/** The network's own address and that for broadcasts. IPv4 only: in IPv6 there is no broadcast, and the all-zeros address is merely unusual. */
+/** The network and broadcast addresses. IPv4 only: IPv6 has no broadcast, and its all-zeros address is merely unusual. */
 function reservedOf(subnet: Cidr): readonly string[] {
   if (subnet.ip.kind() !== 'ipv4' || subnet.prefix >= 31) return [];
   const text = `${subnet.ip.toString()}/${subnet.prefix}`;
@@ -134,7 +134,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
   const uses = cluster.nodes
     .flatMap((node) => defaultGateways(cluster.configOf(node)))
     .filter(({ ip }) => ip === canonicalIp(gateway));
-  // Hosters route to such a gateway on the link.
+  // Hosting providers use on-link routes to gateways outside the subnet.
   if (uses.length > 0 && uses.every(({ isOnLink }) => isOnLink)) return [];
   const isCutOff = uses.some((use) => use.isCutOff);
   const problem = {
@@ -175,7 +175,7 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 interface Claim {
-  /** Default error. Hypervisors give disks of different VMs the same serial. */
+  /** Defaults to error. Disk serials override it, because hypervisors reuse them across VMs. */
   readonly severity?: Finding['severity'];
   readonly what: string;
   readonly rule: RuleId;
@@ -197,7 +197,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
           ? `twice on \`${claim.node.name}\``
           : `on \`${other.node.name}\` and \`${claim.node.name}\``;
       const isApart = claim.rule === 'duplicate-vmid' && haveOtherHosts(other.node, claim.node);
-      const unless = isApart ? ', which only hosts allow that are no cluster of Proxmox VE' : '';
+      const unless = isApart ? ', which works only if their hosts are not in the same Proxmox VE cluster' : '';
       // A machine must match all parts of its identity, so MAC addresses tell clones apart.
       const areClones =
         ['duplicate-uuid', 'duplicate-serial'].includes(claim.rule) &&
@@ -220,7 +220,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
   return found;
 }
 
-/** Hosts that are not in one cluster number their machines each for itself. */
+/** Proxmox hosts that are not clustered assign VM ids independently. */
 function haveOtherHosts({ proxmox: one }: NodeSpec, { proxmox: other }: NodeSpec): boolean {
   const differ = (left?: string, right?: string): boolean =>
     left !== undefined && right !== undefined && left !== right;

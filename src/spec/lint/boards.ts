@@ -47,7 +47,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
       {
         severity: isOfficial && !isBeyondCatalogue(talos) ? 'error' : 'warning',
         rule: 'overlay-unknown',
-        message: `\`${name}\` is no official overlay that Ichor knows, and the public Image Factory builds only official ones`,
+        message: `\`${name}\` is not an official overlay that Ichor knows, and the public Image Factory builds only official ones`,
         hint:
           meant === undefined
             ? '`ichor explain hardware` lists the boards. Name a community build as `image.installer`.'

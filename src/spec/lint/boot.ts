@@ -52,8 +52,8 @@ const STICKS: readonly BootMedium[] = ['usb', 'iso'];
 const NETWORK: readonly BootMedium[] = ['pxe', 'http'];
 
 /**
- * `talos.halt_if_installed`, which the ISO has, stops the boot of an installed machine. A schematic of which only the id is known may have
- * removed it.
+ * The ISO's `talos.halt_if_installed` stops an installed machine from booting the ISO. A schematic known only by id may have removed that
+ * argument.
  */
 function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem[] {
   const { primary, media } = boot;
@@ -62,7 +62,7 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
   const version = media?.talos ?? talos;
   const skew =
     compareVersions(version, talos) === 0
-      ? `after the next upgrade that is another Talos than the one on the disk`
+      ? `after the next upgrade it will boot a different Talos version from the one on the disk`
       : `that is Talos ${version}, and ${talos} is on the disk`;
   return [
     {
@@ -74,7 +74,7 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
   ];
 }
 
-/** `primary: usb` reads like "first in the boot order". The other case has its own warning. */
+/** Users may misread `primary: usb` as "first in the boot order". Skipped if `checkLoop` already warns. */
 function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
   const { name, boot, proxmox } = node;
   if (boot.primary !== 'usb' || proxmox !== undefined || checkLoop(node).length > 0) return [];
@@ -88,7 +88,10 @@ function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
   ];
 }
 
-/** A stick stops an installed machine, or runs another Talos than its disk has; only a server can keep up with upgrades. */
+/**
+ * `persistent` needs network boot, since only a server can track upgrades. A USB stick would halt an installed machine or run a different
+ * Talos version.
+ */
 function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
   const { persistent, primary } = boot;
   if (persistent !== true || (primary !== undefined && NETWORK.includes(primary))) return [];
@@ -96,7 +99,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
     {
       key: 'persistent',
       ...byRule('boot-persistent-medium'),
-      message: `\`${name}\` is to boot from the network at every start (\`persistent\`), and ${primary === undefined ? 'how is missing' : `its first boot is by ${primary}`}`,
+      message: `\`${name}\` is to boot from the network at every start (\`persistent\`), and ${primary === undefined ? '`boot.primary` is not set' : `its first boot is by ${primary}`}`,
       hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or leave `persistent` out: an installed machine then boots its disk.',
     },
   ];
@@ -119,7 +122,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
     {
       key: 'media',
       ...byRule('boot-media-older'),
-      message: `\`${name}\` boots Talos ${media.talos} and is sent a config for ${talos}: a machine in maintenance judges it by its own version, and refuses documents that came later`,
+      message: `\`${name}\` boots Talos ${media.talos} and is sent a config for ${talos}: a machine in maintenance validates the config with the version it booted, and rejects newer documents`,
       hint: `Make the stick again with Talos ${minorOf(talos)} once; patch releases do not matter.`,
     },
   ];
@@ -132,7 +135,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
     found.push({
       key: 'backup',
       ...byRule('boot-backup-same'),
-      message: `\`${name}\` boots by ${boot.primary}, and by the same when that fails`,
+      message: `\`${name}\` has ${boot.primary} as both its primary and its backup boot method`,
     });
   if (media.includes('redfish') && power?.redfish === undefined)
     found.push({

@@ -4,7 +4,7 @@ import { lintWith } from '../../../test/support/linted.ts';
 test.each([
   ['https://k8s.example.com:6443', 'warning', 'Write `k8s.example.com`.'],
   ['10.0.4.9:6443', 'warning', 'Write `10.0.4.9`.'],
-  ['10.0.4.0/24', 'warning', 'Write the addresses one by one: a network is none.'],
+  ['10.0.4.0/24', 'warning', 'Write the addresses one by one: a certificate cannot name a network.'],
   ['küche.lan', 'error', 'Write `xn--kche-0ra.lan`.'],
 ])('%s is no name for a certificate, wherever it is written', async (name, severity, hint) => {
   const found = { severity, rule: 'cert-name', hint };

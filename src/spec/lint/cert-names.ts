@@ -16,7 +16,7 @@ const IN_PATCHES = [['machine', 'certSANs'], ['cluster', 'apiServer', 'certSANs'
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const names = new Set(cluster.configOf(node)?.kubernetes.certSANs);
-  // Names that Ichor adds are judged where they come from.
+  // Names that Ichor adds are validated at their source.
   return writtenNames(cluster, node).flatMap(({ name, where }) => {
     const problem = names.has(name) ? problemOf(name) : undefined;
     return problem === undefined ? [] : [{ ...problem, node: node.name, ...(where && { where }) }];
@@ -44,7 +44,7 @@ function writtenNames(cluster: ConfiguredCluster, node: NodeSpec): readonly Writ
 }
 
 function problemOf(name: string): Problem | undefined {
-  // `CertSANSpec` of Talos treats everything that is no address as a DNS name.
+  // Talos' `CertSANSpec` treats anything that is not an IP address as a DNS name.
   if (parseIp(name) !== undefined || /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(name)) return undefined;
   const hint = hintFor(name);
   if (/[^ -~]/.test(name))
@@ -57,15 +57,15 @@ function problemOf(name: string): Problem | undefined {
   return {
     severity: 'warning',
     rule: 'cert-name',
-    message: `the certificate name ${JSON.stringify(name)} is no host name or address: no client can use it`,
+    message: `the certificate name ${JSON.stringify(name)} is not a host name or address: no client can use it`,
     ...(hint !== undefined && { hint }),
   };
 }
 
-/** The host of a URL or of `host:port`. */
+/** Suggests the bare host if the name is a URL or `host:port`. */
 function hintFor(name: string): string | undefined {
   if (name.includes('/') && isInside(name.split('/')[0] ?? '', name))
-    return 'Write the addresses one by one: a network is none.';
+    return 'Write the addresses one by one: a certificate cannot name a network.';
   const url = name.includes('://') ? name : `https://${name}`;
   if (!URL.canParse(url)) return undefined;
   const { hostname } = new URL(url);

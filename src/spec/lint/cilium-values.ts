@@ -22,7 +22,7 @@ const MONITORED = [
   'hubble.metrics',
 ];
 
-/** Lists the values that make objects of kinds which a new cluster lacks, unless Talos' `manifests` define them. */
+/** Lists the values that need CRDs which a new cluster lacks and Talos' `manifests` do not define. */
 export function valuesNeedingCrds(values: Fields, manifests: readonly string[]): readonly string[] {
   const lacks = (project: RegExp): boolean => !manifests.some((text) => project.test(text));
   const monitors = MONITORED.filter((part) => at(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part))

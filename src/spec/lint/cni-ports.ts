@@ -9,7 +9,7 @@ export interface CniPort {
   readonly without: string;
 }
 
-/** `ofPlane`: only the config of a control plane says which CNI Talos installs. None where the file does not tell the CNI. */
+/** Returns no ports if the CNI is unknown. `ofPlane` is a control plane's config, because only that shows which CNI Talos installs. */
 export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): readonly CniPort[] {
   if (ofPlane?.cni.kind === 'flannel') return ofPlane.flannelPort === undefined ? [] : [tunnel(ofPlane.flannelPort)];
   const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
@@ -35,7 +35,7 @@ function ciliumPorts(values: Words): readonly CniPort[] {
   ];
 }
 
-/** Without pools of the file's own, Ichor makes them with VXLAN. */
+/** If the file defines no pools, Ichor creates VXLAN pools. */
 function calicoPorts(network: Words): readonly CniPort[] {
   const pools = listAt(network, 'ipPools');
   const hasVxlan = pools.length === 0 || pools.some((pool) => textAt(pool, 'encapsulation') === 'VXLAN');

@@ -54,7 +54,7 @@ function checkEtcd(
   );
 }
 
-/** Beside a `KubeAPIServerConfig`, Talos adds no defaults for either (`k8s/control_plane.go`). */
+/** If a `KubeAPIServerConfig` exists, Talos adds no default authentication or authorizers (`k8s/control_plane.go`). */
 function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }: EffectiveConfig): readonly Finding[] {
   const { access } = kubernetes;
   if (access === undefined) return [];

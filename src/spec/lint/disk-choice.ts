@@ -1,6 +1,6 @@
-/** Ways to choose a disk that find none, or another one after the next boot: for install disks and volumes alike. */
+/** Detects install and volume disk selections that match no disk, or that may match a different disk after a reboot. */
 
-/** Kernel names go with the order in which disks are found. */
+/** Kernel names depend on the order in which disks are detected. */
 const KERNEL_NAME = /^\/dev\/(?:sd|nvme|vd|hd|mmcblk)[^*]*$/;
 /** Links that a file system or a partition table makes: they disappear when the disk is overwritten. */
 const CONTENT_LINK = /\/dev\/disk\/by-(?:label|uuid|partlabel|partuuid)\/[^"'\s)]*/;
@@ -9,7 +9,7 @@ const CONTENT_LINK = /\/dev\/disk\/by-(?:label|uuid|partlabel|partuuid)\/[^"'\s)
 export interface DiskChoice {
   readonly path?: string;
   readonly expression?: string;
-  /** Of a selector: ssd, hdd, nvme or sd. */
+  /** A selector's disk type: ssd, hdd, nvme or sd. */
   readonly type?: string;
 }
 
@@ -28,7 +28,7 @@ export function contentLinkIn({ path, expression }: DiskChoice): string | undefi
  * virtio-scsi (go-blockdevice block/device_linux.go); `dev_path` is the device itself, never one of its links.
  */
 export function neverMatches({ expression }: DiskChoice): { readonly why: string; readonly hint: string } | undefined {
-  // Another part of it may match.
+  // Skip expressions with alternatives or negation, since another branch may match.
   if (expression === undefined || /\|\||\?|!\s*\(/.test(expression)) return undefined;
   const device = devicePathIn(expression);
   if (device?.startsWith('/dev/disk/') === true)
@@ -38,15 +38,15 @@ export function neverMatches({ expression }: DiskChoice): { readonly why: string
     };
   if (/disk\.transport\s*==\s*["']scsi["']/.test(expression))
     return {
-      why: 'Talos calls no transport scsi',
+      why: 'Talos has no transport named scsi',
       hint: 'A disk on virtio-scsi has the transport virtio. `ichor discover --output json` shows those of a machine.',
     };
   return undefined;
 }
 
-/** Properties that only NVMe disks have. */
+/** True if only an NVMe disk can match. */
 export function isNvmeOnly({ path, expression, type }: DiskChoice): boolean {
-  // Another part of it may match.
+  // Skip expressions with alternatives or negation, since another branch may match.
   if (expression !== undefined && /\|\||\?|!\s*\(/.test(expression)) return false;
   const device = path ?? devicePathIn(expression) ?? '';
   return (

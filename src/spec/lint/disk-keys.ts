@@ -1,4 +1,4 @@
-/** Keys of encrypted volumes that need something which the machine does not have. Talos formats a volume only when it can make all of its keys. */
+/** Checks that a machine has what its disk encryption keys need. Talos formats a volume only if it can create all of the volume's keys. */
 import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EncryptedVolume } from '../../talos/effective/host.ts';
@@ -30,7 +30,7 @@ type KeyProblem = Omit<Problem, 'rule'>;
 function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: EffectiveConfig['links']): KeyProblem[] {
   const subject = `${name} of \`${node.name}\``;
   const { image, identity, proxmox } = node;
-  // Another key opens a volume that exists already.
+  // Only a warning if there is another key, which can still open an existing volume.
   const severityOf = (kind: string): Problem['severity'] => (keys.every((key) => key === kind) ? 'error' : 'warning');
   const problems: KeyProblem[] = [];
   if (keys.includes('tpm') && proxmox?.api !== undefined && proxmox.tpm !== true)
@@ -49,14 +49,14 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (keys.includes('nodeID') && identity.uuid !== undefined && !isUuidFitForKey(identity.uuid))
     problems.push({
       severity: severityOf('nodeID'),
-      message: `${subject} has a \`nodeID\` key, and Talos makes none from the UUID ${identity.uuid}: it is too easy to guess`,
+      message: `${subject} has a \`nodeID\` key, but Talos refuses to derive one from the UUID ${identity.uuid}: it is too easy to guess`,
       hint: 'Take another kind of key.',
     });
   const hasNoLease = node.platform === 'metal' && !links.some(({ dhcp }) => dhcp);
   if (name === 'STATE' && keys.every((key) => key === 'kms') && hasNoLease)
     problems.push({
       severity: 'warning',
-      message: `${subject} opens only with its KMS, and the node's static network is stored in it: at boot the KMS must be reached without that`,
+      message: `${subject} opens only with its KMS, and the node's static network is stored in it: at boot the KMS must be reachable before that network is configured`,
       hint: 'Keep a DHCP server on that network, or give the address by the kernel argument `ip=`.',
     });
   return problems;

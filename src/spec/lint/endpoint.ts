@@ -1,4 +1,4 @@
-/** The Kubernetes endpoint and the VIP: something must answer there, also when the tailnet is down. */
+/** Checks that the Kubernetes endpoint and the VIP are reachable, even when the tailnet is down. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';

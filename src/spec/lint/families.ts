@@ -1,6 +1,6 @@
 /**
- * Address families. The API server announces the node's own address, and ends with an error when its family is not that of the first range
- * of services; Talos takes node addresses in the order of those ranges, or of `validSubnets` (`NodeIPController`, kube-apiserver's options).
+ * Checks IP families. The API server exits if the node's address is not in the family of the first service range. Talos picks node addresses
+ * in the order of those ranges, or of `validSubnets` (`NodeIPController`, kube-apiserver's options).
  */
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
@@ -22,7 +22,7 @@ type Family = 'ipv4' | 'ipv6';
 /** The address families of a node: those it surely has, and those that its network may give it. */
 interface Families {
   readonly known: readonly Family[];
-  /** Leases, and what routers announce for IPv6. */
+  /** Families that DHCP or IPv6 router advertisements may add. */
   readonly possible: readonly Family[];
   readonly isLeased: boolean;
 }
@@ -59,7 +59,7 @@ function problemOf(
   const [first] = wanted;
   const list = services.join(', ');
   if (!wanted.some((family) => known.includes(family))) {
-    // A lease beside the static address brings the other family.
+    // A DHCP lease can supply the missing IPv4 address.
     if (isLeased && wanted.includes('ipv4')) return undefined;
     const isCertain = !wanted.some((family) => possible.includes(family));
     return {
@@ -77,7 +77,7 @@ function problemOf(
   return {
     severity: mayCome ? 'warning' : 'error',
     rule: 'services-family-first',
-    message: `has an ${other} address${mayCome ? `, and an ${name} address only if the network brings one` : ' only'}, and the first range of services is ${name} (${list}): the API server wants both of one family, and never starts`,
+    message: `has an ${other} address${mayCome ? `, and an ${name} address only if the network brings one` : ' only'}, and the first range of services is ${name} (${list}): the API server never starts unless both are of the same family`,
     hint: `Write the ${other} ranges first, under \`pods\` and under \`services\`.`,
   };
 }

@@ -1,4 +1,4 @@
-/** Values of a feature's chart that undo what Talos or the feature's own options need. */
+/** Detects chart values that override settings which Talos or the feature's options require. */
 import { valueAt } from '../../talos/effective/words.ts';
 import type { InstalledFeature } from '../node-features.ts';
 import { cannotWork, leavesOf, type ValuesProblem, type ValuesScene } from './values-problem.ts';

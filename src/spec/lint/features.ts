@@ -1,4 +1,4 @@
-/** Features as the catalogue defines them: known names, options of the right form, what must come first, and what each feature minds. */
+/** Validates features against the catalogue: names, options, ordering, and each feature's own checks. */
 import { plural } from '../../base/plural.ts';
 import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
@@ -22,7 +22,7 @@ export const featureRules: readonly LintRule[] = [
   { name: 'parts of containerd’s configuration are of its version', check: checkParts },
 ];
 
-/** Things that expire, by the features of the file. */
+/** Expiry reminders from the cluster's features. */
 export function lapsingFindings(cluster: Cluster, now: Date): readonly Finding[] {
   return cluster.features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
@@ -51,7 +51,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
     }
     const { definition } = lookup;
     const isReference = (value: unknown): boolean => parseSecretReference(value, cluster.file) !== undefined;
-    // What every node says for itself is of no use for the cluster.
+    // Check the cluster-level options only if some node uses them without overrides.
     const isCommon = feature.nodes.some((node) => feature.ofNodes?.[node] === undefined);
     const said = [...(isCommon ? [feature.options] : []), ...Object.values(feature.ofNodes ?? {})];
     const remarks = said.flatMap((options) => checkOptions(definition, options, isReference));
@@ -61,7 +61,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
   });
 }
 
-/** A volume must be on every node of the feature; a feature must be there as well. */
+/** `after` must name an enabled feature, or a volume that all of the feature's nodes have. */
 function checkOrder(cluster: LintedCluster): readonly Finding[] {
   return cluster.features.flatMap((feature) => {
     const after = feature.options['after'];
@@ -102,7 +102,7 @@ function isCircle(features: readonly Feature[], start: Feature): boolean {
   return false;
 }
 
-/** The same remark for every node is said once. */
+/** A finding that is identical on several nodes is reported once. */
 function checkNodes(cluster: LintedCluster): readonly Finding[] {
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
@@ -117,7 +117,7 @@ function checkNodes(cluster: LintedCluster): readonly Finding[] {
   return [...found.values()];
 }
 
-/** Values for manifests, or a version of nothing, would be ignored without a word. */
+/** Reports install options that would be silently ignored: values without a chart, or a version for an unversioned add-on. */
 function checkInstalled(cluster: LintedCluster): readonly Finding[] {
   return installedFeatures(cluster).flatMap(({ name, addon, wants }) => {
     const hasChart = wants.manifests === undefined && (wants.chart ?? addon.chart) !== undefined;
@@ -130,7 +130,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
     return [
       placed(cluster, feature, {
         ...byRule('feature-install'),
-        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing of a version' : 'no chart'} is installed`,
+        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
         hint: hasChart ? 'Leave it out.' : 'Leave it out, or name a chart: `chart: …`.',
         option: 'install',
       }),
@@ -163,7 +163,7 @@ function checkContainerd(cluster: LintedCluster): readonly Finding[] {
   });
 }
 
-/** containerd 2 reads configuration of version 3: tables of the old CRI plugin do nothing there, and nothing says so. */
+/** containerd 2 uses config version 3, and silently ignores the tables of the old CRI plugin. */
 function checkParts(cluster: LintedCluster): readonly Finding[] {
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
@@ -200,7 +200,7 @@ function containerdTexts(
 }
 
 function containerdWriters(cluster: LintedCluster, node: NodeSpec): readonly string[] {
-  // Those that write there hold no secrets.
+  // Features that configure containerd hold no secrets, so those with service configs can be skipped.
   return featuresOf(cluster, node)
     .filter(({ definition, use }) => definition.serviceConfigs === undefined && hasContainerd(definition.config?.(use)))
     .map(({ feature }) => feature.name);

@@ -1,6 +1,6 @@
 /**
- * Ports that nodes need of each other. A firewall keeps connections that are open, so a node passes the trial of a rule that closes one, and the
- * cluster breaks days later.
+ * Checks that the firewall allows the ports needed between nodes. Established connections survive a rule change, so a bad rule passes its
+ * trial and breaks the cluster days later.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -36,7 +36,7 @@ function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonl
 interface Need {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  /** Absent: all nodes. */
+  /** The role that must accept the traffic. Default: all nodes. */
   readonly on?: NodeSpec['role'];
   readonly from?: NodeSpec['role'];
   readonly without: string;
@@ -50,7 +50,7 @@ const NEEDS: readonly Need[] = [
   { protocol: 'tcp', port: 10_250, from: 'controlplane', without: '`kubectl logs` and `kubectl exec` fail' },
 ];
 
-/** All else between nodes goes through it, and Talos does not filter that. */
+/** KubeSpan carries all other traffic between nodes, and Talos does not filter inside the tunnel. */
 const KUBESPAN: Need = { protocol: 'udp', port: 51_820, without: 'KubeSpan does not connect them' };
 
 function needsOf(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly Need[] {
@@ -72,7 +72,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
       const ip =
         other === node || (need.from ?? other.role) !== other.role ? undefined : sourceOf(cluster, other, need);
       if (ip === undefined) return false;
-      // network/nftables_chain_config.go: where all else is taken, each rule drops the sources that it does not name.
+      // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
       return firewall.blocks ? !rules.some((rule) => admits(rule, ip)) : !rules.every((rule) => admits(rule, ip));
     });
     return peer === undefined ? [] : [{ need, peer, rule: rules[0] }];
@@ -92,12 +92,15 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
   });
 }
 
-/** Linux takes the source ports of its own connections from these. */
+/** The Linux range of source ports for outgoing connections. */
 const EPHEMERAL = { low: 32_768, high: 60_999 };
-/** With fewer of them in a rule, a second try gets through. */
+/** If a rule covers fewer ephemeral ports than this, a retry is likely to succeed. */
 const MANY_PORTS = 300;
 
-/** Where the default is `accept`, Talos has no rule for established connections (siderolabs/talos#13926, mended after the first candidate of 1.14). */
+/**
+ * If the default action is `accept`, Talos has no rule for established connections (siderolabs/talos#13926, fixed after the first 1.14 release
+ * candidate).
+ */
 function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   const { firewall, nameservers, timeservers } = config;
   if (firewall.blocks || isAtLeastMinor(node.talos, '1.15')) return [];
@@ -124,7 +127,7 @@ function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: Effect
     });
 }
 
-/** Undefined where the file does not tell: the node uses DHCP, or another network for this. */
+/** The node's source address for this traffic. Undefined if the node uses DHCP or a different network. */
 function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: Need): string | undefined {
   const [ip, config] = [wantedIp(node), cluster.configOf(node)];
   const subnets = (port === 2379 || port === 2380 ? config?.etcdSubnets : config?.nodeSubnets) ?? [];

@@ -1,4 +1,4 @@
-/** Default routes: a node with only static addresses has the one of its config, and the kernel refuses a gateway that its link does not reach. */
+/** Checks default routes. A fully static node needs one in its config, and the kernel rejects a gateway that the link cannot reach. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
@@ -18,7 +18,7 @@ export const gatewayRules: readonly ConfigRule[] = [
 
 interface DefaultGateway {
   readonly ip: string;
-  /** An address or a route of its link leads to it. */
+  /** True if an address or direct route of the link covers the gateway. */
   readonly isOnLink: boolean;
   /** The kernel refuses the route, and the node has no other default route. */
   readonly isCutOff: boolean;
@@ -65,8 +65,8 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
       cluster,
       {
         ...byRule('no-default-route'),
-        message: `${who} a static address and no gateway: without a default route a node reaches its own network only, and pulls its installer and images from nowhere else`,
-        hint: 'Write `network: {gateway: …}`, or `gateway` at the node. If all images come from your own network, this is as it should be.',
+        message: `${who} a static address and no gateway: without a default route a node reaches its own network only, so it cannot pull its installer and images from outside`,
+        hint: 'Write `network: {gateway: …}`, or `gateway` at the node. If all images come from your own network, you can ignore this.',
         node: first.name,
       },
       ['nodes', first.name, 'address'],
@@ -79,16 +79,16 @@ function lacksRoute(node: NodeSpec, { links, defaultDhcp, hasRoutingDaemon }: Ef
   if (hasPlatformNetwork(node) || hasRoutingDaemon) return false;
   if (node.image.kernelArgs.some((argument) => argument.startsWith('ip='))) return false;
   const families = links.flatMap(({ addresses }) => addresses.map((address) => parseIp(ipOf(address))?.kind()));
-  // Routers announce themselves to IPv6.
+  // IPv6 nodes can get a default route from router advertisements.
   if (!families.includes('ipv4') || families.includes('ipv6')) return false;
   const isLeased = defaultDhcp || links.some(({ isRouteLeased }) => isRouteLeased);
   return !isLeased && !links.some(({ routes }) => routes.some(({ network }) => network === undefined));
 }
 
-/** The kernel answers "network is unreachable" to such a route, and Talos tries it again and again. */
+/** The kernel rejects an off-link gateway with "network is unreachable", and Talos retries forever. */
 function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { gateway: common, subnet = '' } = cluster.network;
-  // Told of the address, or of the gateway itself.
+  // Other rules already report an address or gateway outside the subnet.
   const isTold = subnet !== '' && (!isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet));
   const config = cluster.configOf(node);
   if (config === undefined) return [];
@@ -100,7 +100,7 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
         // An IPv6 router may announce the missing network.
         const isCutOff = network === undefined && gateway?.includes(':') === false && !hasIpv4Route(config);
         const effect = isCutOff
-          ? 'the node has no default route, and pulls its installer and images from nowhere'
+          ? 'the node has no default route, so it cannot pull its installer and images'
           : `there is no route to ${network ?? 'other networks'} through it`;
         return {
           severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',

@@ -1,4 +1,4 @@
-/** Compares the GitOps tool with the cluster that it is to run in. Warnings: a tool that runs already may have been fitted to it in Git. */
+/** Checks that the GitOps tool can run in this cluster. Findings are only warnings, because a running tool may have been adapted in Git. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { mapAt, valueAt } from '../../talos/effective/words.ts';
 import type { Finding } from '../finding.ts';
@@ -27,7 +27,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   if (/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(flux?.revision ?? ''))
     warn(
-      `Flux takes \`revision\` as the name of a branch, and ${flux?.revision} is none`,
+      `Flux takes \`revision\` as the name of a branch, and ${flux?.revision} is not a branch`,
       'Name a branch, such as main.',
     );
   if (kubernetes?.coreDns === false)
@@ -47,7 +47,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && open < replicas)
     warn(
-      `\`redis-ha\` runs ${replicas} pods on a node each, and only ${open} of the nodes take pods: the others stay Pending`,
+      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${open} of the nodes take pods: the others stay Pending`,
       'Leave `redis-ha` off, or add nodes.',
     );
   return findings;

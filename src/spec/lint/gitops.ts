@@ -24,7 +24,7 @@ function checkTools(cluster: Cluster): readonly Finding[] {
   return [findingAt(cluster, { ...byRule('gitops-tools'), message, hint }, ['gitops'])];
 }
 
-/** Over a CNI without a Helm release Flux installs; when that fails and there are retries, it uninstalls in between, and the pod network is gone. */
+/** If the CNI has no Helm release, Flux attempts a fresh install. On failure it uninstalls between retries, which removes the pod network. */
 function checkSeededCni(cluster: Cluster): readonly Finding[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
@@ -32,7 +32,7 @@ function checkSeededCni(cluster: Cluster): readonly Finding[] {
   const message =
     'a HelmRelease of this CNI in Git would install over its manifests, and Flux removes the CNI when that fails and `install.remediation.retries` is set';
   const hint =
-    'If Git has one: write `install: {strategy: {name: RetryOnFailure}}` into it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux goes on with.';
+    'If Git has one: write `install: {strategy: {name: RetryOnFailure}}` into it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
   return [findingAt(cluster, { ...byRule('flux-removes-cni'), message, hint }, ['network', 'cni'])];
 }
 
@@ -67,7 +67,7 @@ function checkFluxRepository(cluster: Cluster): readonly Finding[] {
   return fluxCredentials(flux).map((problem) => findingAt(cluster, problem, at('credentials'), at('repo')));
 }
 
-/** The definition of GitRepository refuses every other form. */
+/** The GitRepository CRD accepts only http://, https:// and ssh:// URLs. */
 function fluxAddress(repo: string): Problem {
   const [, host, path] = /^([\w.-]+@[\w.-]+):\/?([\w.~/-]+)$/.exec(repo) ?? [];
   return {
@@ -77,7 +77,7 @@ function fluxAddress(repo: string): Problem {
   };
 }
 
-/** As Flux checks them before it connects (fluxcd/pkg git/options.go). */
+/** Mirrors the checks that Flux makes before it connects (fluxcd/pkg git/options.go). */
 function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): readonly Problem[] {
   const { username, password, sshKey, knownHosts } = credentials;
   const lacks = (message: string, hint: string): Problem => ({
@@ -111,7 +111,7 @@ function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): read
   return [{ ...unused, severity: 'warning' }];
 }
 
-/** Argo CD comes with their keys. */
+/** Argo CD ships with the SSH keys of these hosts. */
 const PUBLIC_HOSTS =
   /^(?:(?:ssh\.)?github\.com|gitlab\.com|bitbucket\.org|ssh\.dev\.azure\.com|vs-ssh\.visualstudio\.com)$/;
 

@@ -1,4 +1,4 @@
-/** The image of each node as the catalogue sees it: extensions that go together, kernel arguments that Talos takes. */
+/** Checks each node's image against the catalogue: compatible extensions and valid kernel arguments. */
 import { findExtension, shortName } from '../../catalog/extensions/extensions.ts';
 import { lintExtensions, type ExtensionUse } from '../../catalog/extensions/lint.ts';
 import { findFeature } from '../../catalog/features/features.ts';
@@ -41,7 +41,7 @@ export const imageRules: readonly LintRule[] = [
 ];
 
 function checkExtensions(cluster: LintedCluster): readonly Finding[] {
-  // Most nodes of a large cluster use the same ones.
+  // Cache the results, because most nodes of a large cluster use the same extensions.
   const known = new Map<string, readonly CatalogFinding[]>();
   return cluster.nodes.flatMap((node) => {
     const use = extensionUse(cluster, node);
@@ -55,7 +55,7 @@ function checkExtensions(cluster: LintedCluster): readonly Finding[] {
 function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { digests, extensions, installer } = node.image;
   const at = (finding: CatalogFinding): Finding => placed(cluster, node, finding, [['image', 'extensions']]);
-  // No factory has a name with an `@`.
+  // No extension name contains `@`, so one that remains is a malformed pin.
   if (installer === undefined)
     return extensions
       .filter((name) => name.includes('@'))
@@ -81,7 +81,7 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
     platform: node.platform,
     talos: node.talos,
     arch: node.image.arch,
-    // Documents without an extension are judged apart, each once and at its own place.
+    // `checkServiceDocuments` reports documents that have no extension.
     serviceConfigs: [
       ...documents.flatMap((document) => serviceOf(document) ?? []),
       ...featuresOf(cluster, node).flatMap(({ definition }) => definition.serviceConfigs ?? []),
@@ -97,7 +97,7 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
   };
 }
 
-/** Without the device the service waits for ever, and the boot with it; without the service Proxmox waits for an answer at every shutdown. */
+/** Without the agent device, the service waits forever and blocks the boot. Without the service, Proxmox waits for a reply at every shutdown. */
 function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const agent = node.proxmox?.agent;
   // The content of a custom image is not known.
@@ -108,19 +108,19 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
     ? ({
         severity: 'warning',
         rule: 'guest-agent',
-        message: `\`${node.name}\` has the device of the guest agent, and its image no qemu-guest-agent: Proxmox waits for an answer, and does not know its address`,
+        message: `\`${node.name}\` has the guest agent device, but its image has no qemu-guest-agent: Proxmox waits for an answer, and does not know its address`,
         hint: 'Add `hardware: [qemu]`, or take `agent: true` out.',
       } as const)
     : ({
         severity: 'error',
         rule: 'guest-agent',
-        message: `the image of \`${node.name}\` has qemu-guest-agent, and the virtual machine no device for it: its service waits forever, and the boot does not finish`,
+        message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it: its service waits forever, and the boot does not finish`,
         hint: 'Write `proxmox: {agent: true}`, or take the extension out.',
       } as const);
   return [placed(cluster, node, finding, [['proxmox', 'agent']])];
 }
 
-/** A document for an extension that the image does not have is stored and does nothing. One for all nodes is right as soon as one of them has the extension. */
+/** A service document has no effect without its extension. A cluster-wide document is fine if any node has the extension. */
 function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
   const known = new Map<NodeSpec, ReturnType<typeof servicesOf>>();
   const hasService = (node: NodeSpec, name: string): boolean => {
@@ -162,7 +162,7 @@ function extensionsOf(cluster: LintedCluster, node: NodeSpec): readonly string[]
   return [...brought, ...node.image.extensions.filter((name) => !brought.has(shortName(name)))];
 }
 
-/** Names that an ExtensionServiceConfig may have there. An extension that the catalogue does not know may have any. */
+/** The valid ExtensionServiceConfig names for these extensions. Any name is valid if an extension is not in the catalogue. */
 function servicesOf(extensions: readonly string[], talos: string): { has(name: string): boolean } {
   const found = extensions.map((name) => findExtension(name, talos));
   if (found.some(({ kind }) => kind === 'unknown')) return { has: () => true };

@@ -1,4 +1,4 @@
-/** Talos takes a config with an inline manifest that it cannot read, and only logs that it makes no objects of it. */
+/** Checks that inline manifests parse. Talos accepts a config with an invalid one, and only logs the failure. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { Finding } from '../finding.ts';

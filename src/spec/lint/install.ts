@@ -1,4 +1,4 @@
-/** Where Talos is installed to, and what no longer belongs into `machine.install`. */
+/** Checks the install disk, and obsolete settings in `machine.install`. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { InstallTarget } from '../../talos/effective/storage.ts';
@@ -55,7 +55,7 @@ function specPaths({ name }: NodeSpec): readonly Path[] {
   return [[...path, 'disk', 'match'], [...path, 'disk'], [...path, 'device'], path, ['nodes', name]];
 }
 
-/** Platforms whose machines begin their life on the disk image itself. */
+/** Platforms that need an install disk. The others start from a ready disk image. */
 const INSTALLS_BY_ITSELF = ['metal'];
 
 const CONFIG_PATHS: readonly Path[] = [
@@ -99,7 +99,7 @@ function noDisk(node: NodeSpec): Problem | undefined {
   };
 }
 
-/** By what is on it a disk is found until the first install, by kernel name until the next disk is added. */
+/** Flags unreliable disk choices. A label lasts only until the first install, and a kernel name only until a disk is added. */
 function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskChoice): Problem | undefined {
   const link = contentLinkIn(choice);
   if (link !== undefined) {
@@ -153,8 +153,8 @@ function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readon
 }
 
 /**
- * From the 1.12 contract on the generated config says `grubUseUKICmdline: true`, and Talos refuses the two together. Where a patch
- * says false, GRUB takes them and systemd-boot, which UEFI machines have, does not.
+ * Since the 1.12 contract, generated configs set `grubUseUKICmdline: true`, which conflicts with `extraKernelArgs`. If a patch sets it to
+ * false, GRUB uses the arguments, but systemd-boot (UEFI) does not.
  */
 function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   const path = ['machine', 'install', 'extraKernelArgs'];

@@ -1,4 +1,4 @@
-/** The installer that the config of a machine ends up with: a later patch may have mended an earlier one. */
+/** Checks the installer in the final config, since a later patch may correct an earlier one. */
 import { releaseOfBuild } from '../../catalog/builds.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -33,7 +33,7 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   const tag = tagOfImage(image);
   if (tag === undefined || tag === node.talos) return undefined;
   const release = releaseOfBuild(tag);
-  // Another builder may tag as it likes. Sidero's registries have only the tags of releases.
+  // Third-party images may use any tag. Sidero's registries have only release tags.
   if (!OFFICIAL.test(image) && (release === undefined || release === releaseOfBuild(node.talos))) return undefined;
   return {
     ...byRule('installer-tag-differs'),
@@ -42,7 +42,7 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   };
 }
 
-/** Without its schematic the machine would lose its extensions. */
+/** Suggests a replacement for the installer. The schematic must be kept, or the machine would lose its extensions. */
 function inPlaceOf(image: string): string {
   const id = /\/([0-9a-f]{64}):/.exec(image)?.[1];
   return id === undefined
@@ -55,7 +55,7 @@ function tagOfImage(image: string): string | undefined {
   return /:(v[\w.+-]+)(?:@sha256:[0-9a-f]+)?$/.exec(image)?.[1];
 }
 
-/** `factory.talos.dev/metal-installer/…` on a nocloud machine and the other way round. */
+/** Detects an installer for the wrong platform, such as `factory.talos.dev/metal-installer/…` on a nocloud machine. */
 function platformProblem(node: NodeSpec, image: string): Problem | undefined {
   const platform = /\/([a-z]+)-installer(?:-secureboot)?\//.exec(image)?.[1];
   if (platform === undefined || platform === node.platform) return undefined;

@@ -91,7 +91,7 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
   const [podFamilies, serviceFamilies] = [pods, services].map((ranges) =>
     ranges.map((range) => (isIpv6(range) ? 'IPv6' : 'IPv4')).join(', '),
   );
-  // The rules about ranges report these.
+  // The range rules already report duplicate families and unequal range counts.
   if ([pods, services].some((ranges) => new Set(ranges.map(isIpv6)).size !== pods.length)) return [];
   const isDual = pods.length === 2;
   const allowed = new Set(nodeSubnets.filter((subnet) => !subnet.startsWith('!')).map(isIpv6));

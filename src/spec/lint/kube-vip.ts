@@ -68,7 +68,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
   ];
 }
 
-/** By a patch, or under `links` of a node. */
+/** Detects a Talos VIP, from a patch or `links`, that duplicates kube-vip's address. */
 function checkBoth(cluster: ConfiguredCluster): readonly Finding[] {
   const vip = canonicalIp(cluster.network.vip ?? '');
   if (!hasKubeVip(cluster)) return [];
@@ -94,13 +94,13 @@ function checkBoth(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-/** Subnets of a patch are taken as they are. */
+/** Subnet filters from a patch are used unchanged, so they must exclude the VIP themselves. */
 function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
   const { vip } = cluster.network;
   if (!hasKubeVip(cluster) || vip === undefined || cluster.network.subnet === undefined) return [];
   return controlPlanes(cluster).flatMap((node) => {
     const config = cluster.configOf(node);
-    // One without the feature is told by `checkFeature`.
+    // `checkFeature` reports control planes that lack the feature.
     const hasFeature = cluster.features.some(({ name, nodes }) => name === 'kube-vip' && nodes.includes(node.name));
     if (config === undefined || !hasFeature) return [];
     const open = [

@@ -1,4 +1,4 @@
-/** Settings of the kubelet that get lost on Talos 1.14: some with KubeletConfig, and others without it, as for `extraMounts`. */
+/** Detects kubelet settings that are lost on Talos 1.14, either by using KubeletConfig or by deleting it (as `extraMounts` requires). */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';

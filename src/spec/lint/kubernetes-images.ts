@@ -1,4 +1,4 @@
-/** Pinned images of Kubernetes: a running Talos reads the version from their tag, and refuses a config without a good one. */
+/** Checks pinned Kubernetes images. A running Talos reads the version from the tag, and rejects the config if the tag is invalid. */
 import { compareVersions, tryParseVersion } from '../../catalog/version.ts';
 import { lintKubernetes } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -49,7 +49,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   });
 }
 
-/** `ValidateKubernetesImageTag` of Talos, which only a running node calls: `talosctl validate` accepts such a tag. */
+/** Mirrors Talos' `ValidateKubernetesImageTag`, which only a running node calls. `talosctl validate` misses these errors. */
 function problemOf(node: NodeSpec, whose: string, image: string): Problem | undefined {
   const tag = /.*:v([^@]*)/s.exec(image)?.[1];
   // Another rule reports problems of `kubernetes` itself.

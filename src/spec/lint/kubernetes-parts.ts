@@ -1,4 +1,4 @@
-/** Arguments and settings with which the kubelet or a part of the control plane ends at once, again and again. */
+/** Detects arguments and settings that make the kubelet or a control plane component crash-loop. */
 import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
@@ -100,7 +100,7 @@ function settingProblems(config: EffectivePart['config'], talos: string): readon
   });
 }
 
-/** `ValidateKubeletFlags` of the kubelet. A `!` before a label is no way to remove it, but a part of its name. */
+/** Mirrors the kubelet's `ValidateKubeletFlags`. A leading `!` does not remove a label; it becomes part of the name. */
 function labelProblems(lists: readonly string[] = []): readonly PartProblem[] {
   const labels = lists.flatMap((list) => list.split(',')).map((label) => label.split('=')[0]?.trim() ?? '');
   return labels.filter(isRefusedToKubelets).map((label) => {

@@ -27,5 +27,5 @@ test('a file may be made and then added to; of two that are made, one is lost', 
     `patches:\n  - machine: { files: [{ path: /var/a, op: create, content: x }, { path: /var/a, op: ${op}, content: y }] }\n`;
 
   expect(await lintWith(files('append'))).toEqual([]);
-  expect((await lintWith(files('create')))[0]?.message).toContain('only what is written last is left of it');
+  expect((await lintWith(files('create')))[0]?.message).toContain('the last entry overwrites the others');
 });

@@ -1,4 +1,4 @@
-/** Files that patches write on machines (`machine.files`): with one that Talos does not take, the boot of the machine fails each time. */
+/** Checks the `machine.files` of patches. A file that Talos cannot write makes every boot fail. */
 import type { SourcePosition } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -42,8 +42,8 @@ function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFi
 }
 
 /**
- * For containerd's part Talos answers `EtcFileSpecs … already exists`, and the node never comes up; of other files the last one is left.
- * `append` adds to the file, as it should.
+ * A duplicate containerd part fails with `EtcFileSpecs … already exists`, and the node never boots. For other files the last entry wins,
+ * unless it uses `append`.
  */
 function checkTwice(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
   const first = new Map<string, SourcePosition | undefined>();
@@ -58,7 +58,7 @@ function checkTwice(node: NodeSpec, files: readonly MachineFile[]): readonly Fin
     const effect =
       path === CONTAINERD_PART
         ? 'Talos refuses the second, and the node does not come up'
-        : 'only what is written last is left of it';
+        : 'the last entry overwrites the others';
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Make one file of the two; lists of files are joined, not merged by path.';
     return [
@@ -75,7 +75,7 @@ const OPERATIONS = ['create', 'overwrite', 'append'];
 const CONTAINERD_PART = '/etc/cri/conf.d/20-customization.part';
 const WHOLE_CONTAINERD = ['/etc/cri/containerd.toml', '/etc/cri/conf.d/cri.toml'];
 
-/** `WriteUserFiles` in Talos' boot sequence. */
+/** Mirrors the checks of `WriteUserFiles` in Talos' boot sequence. */
 function checkTaken(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
   return files.flatMap(({ path, op, where }) => {
     const problem = operationProblem(node, path, op) ?? placeProblem(node, path, op) ?? containerdProblem(node, path);

@@ -1,4 +1,7 @@
-/** META values of boot media. Talos drops a whole network document for one wrong value, and then nothing answers to say so. */
+/**
+ * Checks the META values of boot media. One invalid value makes Talos drop the whole network document, leaving the machine unreachable with no
+ * error to read.
+ */
 import { messageOf } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { lintPlatformNetwork } from '../../talos/meta/lint.ts';
@@ -64,9 +67,9 @@ function networkProblems({ platform, image, address }: NodeSpec, text: string): 
   if (address.kind !== 'dhcp' && addresses.length > 0 && !addresses.includes(address.ip))
     found.push({
       ...byRule('meta-other-address'),
-      message: `META key 10 has the address ${addresses.join(', ')} and the node ${address.ip}: it will keep both`,
+      message: `META key 10 has the address ${addresses.join(', ')}, but the node has ${address.ip}: it will keep both`,
       hint: 'Write the same address, or use `image: { staticAddress: true }`.',
     });
-  // `apply` and `image` ask before they publish an address.
+  // Skip the public-factory warning: `apply` and `image` ask before they publish an address.
   return [...found, ...lintPlatformNetwork(network, { kernelArgs: image.kernelArgs, isPublicFactory: false })];
 }

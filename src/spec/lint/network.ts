@@ -1,4 +1,4 @@
-/** The effective network: what would take a node off the network, or leave it on the wrong one. */
+/** Checks the effective network config for settings that would disconnect a node or put it on the wrong network. */
 import { textsOption } from '../../catalog/features/options.ts';
 import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -54,7 +54,7 @@ function atLink(
   return { ...problem, node: node.name, ...(where && { where }) };
 }
 
-/** Every veth of a pod makes Talos choose among the addresses again; with two of them the node's address flips and containerd dies. */
+/** Talos reselects the node address for every new pod veth. With two candidates the address flips, and containerd dies. */
 function checkStaticBesideDhcp(
   cluster: LintedCluster,
   node: NodeSpec,
@@ -88,7 +88,7 @@ function checkStaticBesideDhcp(
   ];
 }
 
-/** Any entry for a link ends its default DHCP. */
+/** Any entry for a link turns off its default DHCP. */
 function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
   const hasBootAddress =
@@ -108,7 +108,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     const what = [link.vips.length > 0 ? 'a VIP' : '', link.mtu === undefined ? '' : 'an MTU']
       .filter((text) => text !== '')
       .join(' and ');
-    // A card of which a VLAN has the node's address needs none itself.
+    // A card needs no address if one of its VLANs has one.
     const isUnderVlan = links.some(
       ({ parent, dhcp, addresses }) =>
         parent !== undefined &&
@@ -129,10 +129,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
   });
 }
 
-/**
- * etcd elects the owner of a layer-2 VIP. Talos refuses a VIP in a worker's interfaces, and a document for one waits for an etcd that never
- * comes.
- */
+/** etcd elects the owner of a layer-2 VIP. On a worker, Talos rejects a VIP in `interfaces`, and a VIP document waits for etcd forever. */
 function checkWorkerVips(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   if (node.role !== 'worker' || config.vips.length === 0) return [];
   const problem = (what: string, isRefused: boolean): Omit<Finding, 'where' | 'frame'> => ({
@@ -214,7 +211,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   if (lan === undefined || cgnat === undefined || subnet === undefined || !overlaps(lan, cgnat)) return [];
   const undeclared = controlPlanes(cluster).filter((node) => {
     const config = cluster.configOf(node);
-    // An overlay network of a feature binds both to the subnet by itself.
+    // An overlay network feature already binds etcd and the kubelet to the subnet.
     if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return false;
     return config !== undefined && (config.etcdSubnets.length === 0 || config.nodeSubnets.length === 0);
   });
@@ -252,7 +249,7 @@ function capital(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-/** The tailnet comes up after etcd and needs the internet: with a deleted auth key there was no quorum for an hour. */
+/** The tailnet starts after etcd and needs the internet. A deleted auth key has cost a cluster its quorum for an hour. */
 function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { subnet } = cluster.network;
   const isLan = (cidr: string): boolean => subnet !== undefined && isInside(cidr.split('/')[0] ?? '', subnet);
@@ -272,7 +269,7 @@ function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Findi
         const where = document.place(path);
         const message = `${who} of \`${node.name}\` is to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is good`;
         found.push({
-          // Clusters run so; they stop when the tailnet does.
+          // Such clusters work, but only while the tailnet is up.
           ...byRule('depends-on-extension'),
           message,
           hint: `Use the LAN${subnet === undefined ? '' : ` ${subnet}`}.`,
@@ -332,7 +329,7 @@ function checkKubeSpan(cluster: LintedCluster, node: NodeSpec, config: Effective
   ];
 }
 
-/** Of control planes: they bring kube-proxy and the CNI. */
+/** Checks a control plane's config, because control planes install kube-proxy and the CNI. */
 function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane === undefined ? undefined : cluster.configOf(plane)?.kubernetes;

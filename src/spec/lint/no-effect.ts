@@ -1,4 +1,4 @@
-/** Keys that another key leaves without an effect. The file runs, but an edit of such a key would change nothing. */
+/** Detects keys that have no effect because of another key. The file still works, but editing such a key changes nothing. */
 import { findFeature } from '../../catalog/features/features.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -17,7 +17,7 @@ export const noEffectRule: LintRule = {
 };
 
 interface Idle {
-  /** Those that are written get the finding. */
+  /** Only the paths that the file sets are reported. */
   readonly paths: readonly Path[];
   readonly why: string;
 }

@@ -1,4 +1,4 @@
-/** By default Talos keeps both workloads and load balancers off control planes, which leaves a cluster without workers no node for them. */
+/** Checks clusters without workers. By default, Talos keeps both workloads and load balancers off control planes. */
 import { NO_LOAD_BALANCER_LABEL } from '../../talos/generate/policies.ts';
 import type { Finding } from '../finding.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';

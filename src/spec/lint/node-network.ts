@@ -1,4 +1,4 @@
-/** The network that a node will really have, with what rules ask of it besides: which link carries its address, and who set it up. */
+/** Helpers for rules on a node's effective network: which link has its address, and where that link is configured. */
 import type { SourcePosition } from '../../base/errors.ts';
 import { deviceEntries, documentEntry } from '../../talos/effective/entries.ts';
 import { ipOf, isSameLink, type EffectiveLink } from '../../talos/effective/links.ts';
@@ -26,7 +26,7 @@ export function primaryLink(node: NodeSpec, links: readonly EffectiveLink[]): Ef
   );
 }
 
-/** The last patch that says something of the link, else its entry under `links`, else the node's address. */
+/** The source position of a link: the last patch that configures it, else its `links` entry, else the node's address. */
 export function linkPlace(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): SourcePosition | undefined {
   const patched = cluster
     .patchesOf(node)

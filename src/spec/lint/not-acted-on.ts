@@ -1,4 +1,4 @@
-/** Features of which Ichor installs only a part: a finding says so. */
+/** Reports features that Ichor installs only partly. */
 import { plural } from '../../base/plural.ts';
 import { installWants } from '../../catalog/features/addon.ts';
 import { findFeature } from '../../catalog/features/features.ts';
@@ -19,6 +19,6 @@ function checkFeatures(cluster: Cluster): readonly Finding[] {
     return inCluster === undefined && notDone.length === 0 ? [] : [name];
   });
   if (names.length === 0) return [];
-  const message = `\`features\` is acted on in part: image and machine config have them; what ${names.join(', ')} ${plural(names.length, 'needs', 'need')} besides is not installed (\`ichor explain ${names[0]}\` says what)`;
+  const message = `\`features\` is applied only to the image and machine config: ${names.join(', ')} ${plural(names.length, 'needs', 'need')} more that is not installed (see \`ichor explain ${names[0]}\`)`;
   return [findingAt(cluster, { ...byRule('not-acted-on'), message }, ['features'])];
 }

@@ -1,4 +1,7 @@
-/** An imported file keeps the network of its nodes in patches. There an edit of `address` or `gateway` alone would change nothing. */
+/**
+ * Detects network keys that a patch overrides. Imported files keep node networks in patches, so editing only `address` or `gateway` would
+ * change nothing.
+ */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf, type EffectiveLink } from '../../talos/effective/links.ts';

@@ -51,7 +51,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
   return [...broken, ...encrypted];
 }
 
-/** Talos joins lists: with the same patch twice every address, route and argument of its lists is there twice. */
+/** Talos concatenates lists, so a repeated patch duplicates every address, route and argument in it. */
 function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const first = new Map<string, PatchDocument>();
   return cluster.patchesOf(node).documents.flatMap((document) => {
@@ -84,9 +84,9 @@ function holdsList(value: unknown): boolean {
   return typeof value === 'object' && value !== null && Object.values(value).some(holdsList);
 }
 
-/** Talos would get an unfilled template, or an empty value, as it is. */
+/** Unfilled placeholders and empty values would reach Talos unchanged. */
 function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
-  // Most documents reach many nodes, and none holds a placeholder.
+  // Cache the results, because most documents are shared by many nodes.
   const known = new Map<PatchDocument, readonly Unfilled[]>();
   const meant = [...(cluster.literal ?? []), ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`)];
   return cluster.nodes.flatMap((node) =>

@@ -50,7 +50,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
       warn(
         'power-fingerprint',
         'fingerprint',
-        'has a fingerprint that is no SHA-256',
+        'has a fingerprint that is not a SHA-256 hash',
         `\`ichor power status ${node}\` prints the one that the device shows.`,
       ),
     (isInsecure === true || isOpen) &&
@@ -63,7 +63,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
   ].filter((problem) => problem !== false);
 }
 
-/** An outlet cannot tell which machine hangs on it. */
+/** Detects nodes that share a power device. An outlet cannot identify the machine plugged into it. */
 function sharing(owners: Map<string, string>, node: string, kind: DeviceKind, device: Device): readonly PowerProblem[] {
   const isPlug = 'outlet' in device;
   const key = [kind, device.host, device.port, isPlug ? device.outlet : kind === 'redfish' && device.system].join(' ');
@@ -72,7 +72,7 @@ function sharing(owners: Map<string, string>, node: string, kind: DeviceKind, de
   if (owner === undefined || device.host === '') return [];
   return [
     {
-      // A BMC tells which machine it controls, so a run refuses the wrong one.
+      // Only a warning for a BMC: it identifies its machine, so a run refuses to switch the wrong one.
       severity: isPlug || kind === 'pikvm' ? 'error' : 'warning',
       rule: 'power-shared',
       path: [kind, 'address'],

@@ -1,4 +1,4 @@
-/** The three ranges of a cluster (nodes, pods, services): apart from each other, clean, of one size with what must fit. */
+/** Checks the node, pod and service ranges: no overlaps, no host bits, and suitable sizes. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
@@ -40,7 +40,7 @@ export function clusterRanges(cluster: ConfiguredCluster): ClusterRanges | undef
     : { plane, pods: kubernetes.pods, services: kubernetes.services };
 }
 
-/** Where the ranges of pods or services are set. */
+/** The config and spec paths that can set the pod or service ranges. */
 export function rangeOrigin(node: NodeSpec, key: 'pods' | 'services'): ConfigOrigin {
   const word = key === 'pods' ? 'podSubnets' : 'serviceSubnets';
   const argument = ['cluster', 'apiServer', 'extraArgs', 'service-cluster-ip-range'];
@@ -65,12 +65,12 @@ function insideRanges({ pods, services }: ClusterRanges): readonly Range[] {
 
 const RANGE_NAMES = { pods: 'pod range', services: 'service range' };
 
-/** Talos never takes such an address for the node's own (`NodeIPConfigController`): the kubelet waits for another one for ever. */
+/** Talos never uses an address in the pod or service range as the node IP (`NodeIPConfigController`), so the kubelet would wait forever. */
 function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
   const taken = insideRanges(ranges);
-  // Told of the network as a whole.
+  // `checkOverlaps` reports a whole subnet inside a range.
   if (taken.some(({ cidr }) => isWithin(cluster.network.subnet ?? '', cidr))) return [];
   return cluster.nodes.flatMap((node) => {
     const ip = wantedIp(node);
@@ -90,7 +90,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-/** Clusters run so, as long as no machine outside has an address of the inner range: it could not be reached from the nodes. */
+/** A partial overlap works as long as no outside machine has an address in it, since nodes could not reach that machine. */
 function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
@@ -103,7 +103,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
       .slice(index + 1)
       .filter(({ cidr }) => isOverlap(range.cidr, cidr))
       .map(({ key, cidr }) => {
-        const message = `${name} and the ${RANGE_NAMES[key]} ${cidr} overlap: Kubernetes leaves the addresses of the services out of what it gives to nodes, and fewer nodes have room`;
+        const message = `${name} and the ${RANGE_NAMES[key]} ${cidr} overlap: Kubernetes excludes service addresses from the pod range, so fewer nodes fit`;
         return findingIn(cluster, { severity: 'warning', rule: 'ranges-overlap', message }, origin);
       });
     const around = outside
@@ -112,7 +112,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
           ? `the ${what} ${cidr} lies in ${name}: Talos takes no such address for a node, and no kubelet starts`
-          : `the ${what} ${cidr} and ${name} overlap: machines of your network with an address in both are not reached from the nodes, for the packets stay in the cluster`;
+          : `the ${what} ${cidr} and ${name} overlap: machines of your network with an address in both are not reached from the nodes, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
           severity: isWhole ? 'error' : 'warning',
@@ -126,7 +126,10 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-/** Talos leaves out only the address in such a range (`NodeIPConfigController`). A lease, or the platform, may give one outside. */
+/**
+ * True if the node has, or may get from DHCP or the platform, an address outside these ranges. Talos skips only addresses inside them
+ * (`NodeIPConfigController`).
+ */
 function hasOtherAddress(cluster: ConfiguredCluster, node: NodeSpec, taken: readonly Range[]): boolean {
   const isFree = (ip: string): boolean => !taken.some(({ cidr }) => isInside(ip, cidr));
   const links = cluster.configOf(node)?.links ?? [];
@@ -137,7 +140,7 @@ function hasOtherAddress(cluster: ConfiguredCluster, node: NodeSpec, taken: read
   return ip === undefined && (subnet === undefined || !taken.some(({ cidr }) => isWithin(subnet, cidr)));
 }
 
-/** The ranges of a cluster that runs cannot be changed: what can be done is on the side of the network. */
+/** A running cluster's ranges cannot change, so the hint suggests changing the network. */
 function overlapHint(cluster: ConfiguredCluster, network: string, range: string): string {
   const { subnet } = cluster.network;
   const lan = parseCidr(subnet ?? '');
@@ -160,11 +163,11 @@ interface NodeRange {
   readonly what: string;
   readonly cidr: string;
   readonly origin: ConfigOrigin;
-  /** Those that are in it. */
+  /** The nodes in this network. */
   readonly nodes: readonly NodeSpec[];
 }
 
-/** The subnet, and what nodes have on the wire besides: an address elsewhere, or a wider prefix of their own. */
+/** `network.subnet`, plus any node network that lies outside it or has a wider prefix. */
 function nodeRanges(cluster: ConfiguredCluster, plane: NodeSpec): readonly NodeRange[] {
   const { subnet = '' } = cluster.network;
   const lan = parseCidr(subnet);
@@ -205,14 +208,14 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
   }
   if (pods.length !== services.length) {
     const isRefused = isAtLeastMinor(plane.talos, '1.14');
-    const message = `there are ${pods.length} pod ranges and ${services.length} service ranges${isRefused ? `, and Talos ${plane.talos} wants as many of the one as of the other` : ': only pods or only services have both families. Talos 1.14 refuses that'}`;
+    const message = `there are ${pods.length} pod ranges and ${services.length} service ranges${isRefused ? `, and Talos ${plane.talos} requires the same number of each` : ': only pods or only services have both families. Talos 1.14 refuses that'}`;
     const problem = { severity: isRefused ? 'error' : 'warning', rule: 'ranges-unequal', message } as const;
     found.push(findingIn(cluster, problem, rangeOrigin(plane, pods.length > services.length ? 'pods' : 'services')));
   }
   return found;
 }
 
-/** The API server ends with an error on anything else (`validateClusterIPFlags` and `ServiceIPRange` of kube-apiserver). */
+/** The allowed host bits of a service range. The API server exits otherwise (`validateClusterIPFlags` and `ServiceIPRange` of kube-apiserver). */
 const SERVICE_BITS = { most: 20, least: 3 };
 
 function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
@@ -224,7 +227,7 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
     const bits = width - range.prefix;
     if (bits <= SERVICE_BITS.most && bits >= SERVICE_BITS.least) return [];
     const isWide = bits > SERVICE_BITS.most;
-    // Kubernetes 1.34 takes a range of any size. Talos 1.14 has the limit itself.
+    // Kubernetes 1.34 accepts any size, and Talos 1.14 enforces the limit itself.
     const { kubernetes, talos } = ranges.plane;
     if (isWide && isAtLeastMinor(kubernetes, '1.34')) {
       if (isAtLeastMinor(talos, '1.14')) return [];
@@ -247,7 +250,7 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
 
 const NODE_MASKS = { ipv4: 24, ipv6: 64 };
 
-/** More than 16 bits between an IPv6 range and a node's part, and the controller manager ends with an error. */
+/** The controller manager exits if the node mask is more than 16 bits longer than the IPv6 pod range's prefix. */
 const MOST_NODE_BITS = 16;
 
 /** The controller manager gives each node a /24 (IPv6: /64) of the pod range; a node that gets none stays NotReady. */
@@ -271,7 +274,7 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
     const hint = isWide
       ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MOST_NODE_BITS })}.`
       : 'Take a wider range, or narrower slices by `node-cidr-mask-size` of the controller manager.';
-    // A CNI with its own address management does not look at what Kubernetes gives to a node.
+    // A CNI with its own IPAM ignores the pod CIDR that Kubernetes assigns to a node.
     const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';
     const rule = isWide ? 'pod-range-too-large' : 'pod-range-too-small';
     return [findingIn(cluster, { severity, rule, message, hint }, rangeOrigin(ranges.plane, 'pods'))];
@@ -283,7 +286,7 @@ function checkHostBits(cluster: ConfiguredCluster): readonly Finding[] {
   const inSubnet = hostBitsOf(cluster.network.subnet ?? '').map((message) =>
     findingAt(cluster, { severity: 'warning', rule: 'host-bits', message }, ['network', 'subnet']),
   );
-  // Kubernetes reads the network out of a range with host bits.
+  // Only a warning, because Kubernetes masks off the host bits.
   const ofRange = (message: string): Problem => ({ severity: 'warning', rule: 'host-bits', message });
   const inRanges =
     ranges === undefined
@@ -306,7 +309,7 @@ function hostBitsOf(cidr: string): readonly string[] {
     : [];
 }
 
-/** tailscaled ends with an error on such a route, again and again. */
+/** tailscaled crash-loops if an advertised route has host bits. */
 function advertisedWithHostBits(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return cluster
     .patchesOf(node)

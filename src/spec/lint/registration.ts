@@ -68,7 +68,7 @@ function checkForm(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   });
 }
 
-/** NodeRestriction: what a kubelet may not set on its own Node. */
+/** True if NodeRestriction forbids a kubelet to set this label on its own Node. */
 export function isRefusedToKubelets(label: string): boolean {
   return RESTRICTED.test(label) && !ALLOWED.test(label);
 }
@@ -105,7 +105,7 @@ function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[]
     const path = ['machine', 'nodeTaints'];
     if (Object.keys(mapAt(document.value, ...path)).length === 0) return [];
     const where = document.place(path);
-    const message = `a kubelet may not change taints: these of the worker \`${node.name}\` are refused, and with them all its labels and its cordon`;
+    const message = `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon`;
     return [
       {
         ...byRule('taint-refused'),

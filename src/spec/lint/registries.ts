@@ -1,4 +1,7 @@
-/** Settings of registries that Talos never looks up: mirrors by the registry of an image, the rest by the host that is really asked. */
+/**
+ * Detects registry settings that Talos would never use. Mirrors are looked up by an image's registry, and TLS and auth by the host actually
+ * contacted.
+ */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveRegistries } from '../../talos/effective/registries.ts';
 import type { Finding } from '../finding.ts';
@@ -8,7 +11,7 @@ export const registryRules: readonly ConfigRule[] = [
   { name: 'settings of registries are found by their names', check: checkRegistries },
 ];
 
-/** Where images of Docker Hub are fetched (containerd's `DefaultHost`), and other names that people take for it. */
+/** The host that serves Docker Hub images (containerd's `DefaultHost`), and names often mistaken for it. */
 const HUB = 'registry-1.docker.io';
 const HUB_NAMES = [HUB, 'index.docker.io', 'hub.docker.com', 'www.docker.com', 'registry.hub.docker.com'];
 
@@ -53,16 +56,16 @@ function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly Nam
   return [...new Set([...tls, ...auth])].flatMap((name) => {
     const host = hostOf(name);
     const isHub = host === 'docker.io' || (host !== HUB && HUB_NAMES.includes(host));
-    // The same machine at another port is another host.
+    // A different port counts as a different host.
     const other = asked.includes(name) ? undefined : asked.find((one) => one.split(':')[0] === host.split(':')[0]);
     const right = isHub && !asked.includes(host) ? HUB : (other ?? host);
     if (name === '*' || name === right) return [];
-    const message = `what is set for the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that is asked, \`${right}\``;
+    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that is asked, \`${right}\``;
     return [unmatched(name, message, right)];
   });
 }
 
-/** `RegistryHosts` of Talos ends with an error, and nothing is pulled from that registry. */
+/** TLS settings on an http:// mirror make Talos' `RegistryHosts` fail, so nothing is pulled from that registry. */
 function plainProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedProblem[] {
   const plain = new Set(
     mirrors.flatMap(({ endpoints }) => endpoints.filter((endpoint) => /^http:\/\//i.test(endpoint)).map(hostOf)),

@@ -1,4 +1,4 @@
-/** All rules of the lint, in the order of reading. A rule that is in neither list does not exist. */
+/** The registry of lint rules, in order. A rule runs only if it is in one of the two lists. */
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { invalidAcceptances, markAccepted } from '../accept.ts';
 import type { Finding } from '../finding.ts';
@@ -83,7 +83,7 @@ const LINT_RULES: readonly LintRule[] = [
   { name: 'accepted warnings exist and can be accepted', check: invalidAcceptances },
 ];
 
-/** Rules on the machine configs that come of the file. */
+/** Rules that check the rendered machine configs. */
 const CONFIG_RULES: readonly ConfigRule[] = [
   ...endpointConfigRules,
   ...kubeVipConfigRules,
@@ -128,7 +128,7 @@ export function lintCluster(cluster: Cluster): readonly Finding[] {
   );
 }
 
-/** `configs`: what the config of each node comes to, by its name; nodes without one are left out of the judgement. */
+/** `configs` maps node names to effective configs. Nodes without one are skipped. */
 export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
   const configured: ConfiguredCluster = { ...prepared(cluster), configOf: ({ name }) => configs.get(name) };
   const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
@@ -157,8 +157,8 @@ function allowingForUnknown(finding: Finding, configs: ReadonlyMap<string, Effec
 }
 
 /**
- * A class or cluster patch is seen on every node that has it; it is reported once, at its place, as the first of them has it, and again only
- * where it is worse for another. One node may have several findings of a rule at one place, and all of them are told.
+ * Deduplicates findings from class or cluster patches, which repeat on every node. For each rule and position, it keeps all findings of the
+ * first node, and those of a later node only if they are more severe.
  */
 function toldOnce(findings: readonly Finding[]): readonly Finding[] {
   const told = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();

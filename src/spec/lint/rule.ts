@@ -1,4 +1,4 @@
-/** The shape of a lint rule and how it names places. */
+/** The lint rule types, and helpers that give findings a source position. */
 import type { SourcePosition } from '../../base/errors.ts';
 import type { RuleId } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -7,7 +7,7 @@ import type { Cluster, NodeSpec } from '../model.ts';
 import type { PatchFacts } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 
-/** The cluster with what many rules ask of a node, computed once. */
+/** The cluster with each node's patches parsed once for all rules. */
 export interface LintedCluster extends Cluster {
   patchesOf(node: NodeSpec): PatchFacts;
 }
@@ -20,7 +20,7 @@ export interface ConfiguredCluster extends LintedCluster {
 
 /** A rule that needs no more than the cluster file. */
 export interface LintRule {
-  /** What the rule demands, for readers of the code. */
+  /** Describes the rule for readers of the code. */
   readonly name: string;
   readonly check: (cluster: LintedCluster) => readonly Finding[];
 }
@@ -53,12 +53,12 @@ export function placeOf(cluster: Cluster, ...paths: readonly Path[]): SourcePosi
   return undefined;
 }
 
-/** Where a value of a config comes from. */
+/** The paths at which a config value may have been set. */
 export interface ConfigOrigin {
   readonly node: NodeSpec;
   /** Paths in machine config documents: the last patch that sets one of them wins over the file's own keys. */
   readonly config: readonly Path[];
-  /** Keys of the cluster file that set it. */
+  /** The cluster file keys that set the value. */
   readonly spec: readonly Path[];
 }
 
@@ -67,7 +67,7 @@ export function findingIn(cluster: LintedCluster, problem: Problem, origin: Conf
   return { ...problem, ...(where && { where }) };
 }
 
-/** The place in the last patch of the node that sets one of the paths. */
+/** The source position in the node's last patch that sets one of the paths. */
 function patchPlace(cluster: LintedCluster, node: NodeSpec, paths: readonly Path[]): SourcePosition | undefined {
   for (const document of cluster.patchesOf(node).documents.toReversed()) {
     const path = paths.find((one) => holds(document.value, one));
@@ -76,7 +76,7 @@ function patchPlace(cluster: LintedCluster, node: NodeSpec, paths: readonly Path
   return undefined;
 }
 
-/** The place in the last patch of the node that writes the document, at the first of the paths that it sets. */
+/** The source position of the first of `paths` that a patch sets in this document. The last such patch wins. */
 export function documentPlace(
   cluster: LintedCluster,
   node: NodeSpec,
@@ -100,7 +100,7 @@ function holds(value: unknown, [key, ...rest]: Path): boolean {
   return holds(Reflect.get(value, key), rest);
 }
 
-/** Whether a text of a patch reaches the node. Without a config it is assumed to. */
+/** True if the text appears in the node's rendered config, or if no config could be rendered. */
 export function isRendered(cluster: ConfiguredCluster, node: NodeSpec, text: string): boolean {
   return cluster.configOf(node)?.mentions(text) ?? true;
 }

@@ -1,4 +1,7 @@
-/** Of several addresses of a family, Talos gives the kubelet and etcd the lowest one that their subnets allow (`NodeIPController`, etcd's `SpecController`). */
+/**
+ * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest that their subnet filters allow
+ * (`NodeIPController`, etcd's `SpecController`).
+ */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
@@ -29,7 +32,7 @@ export function staticAddresses({ links }: EffectiveConfig): readonly string[] {
   return links.flatMap(({ addresses }) => addresses.map(ipOf));
 }
 
-/** Undefined where the node's own address comes first, and where subnets or `node-ip` rule it out on purpose. */
+/** Returns undefined if the node's own address is the lowest, or if subnet filters or `node-ip` deliberately override it. */
 export function otherAddressProblem(
   node: NodeSpec,
   config: EffectiveConfig,
@@ -70,7 +73,7 @@ function takenInstead(own: string, addresses: readonly string[], subnets: readon
   return lowest;
 }
 
-/** As long as that of every other address of its family. */
+/** A sort key that has the same length for all addresses of a family. */
 function orderKey(ip: string): string {
   return (parseIp(ip)?.toByteArray() ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }

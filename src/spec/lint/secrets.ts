@@ -35,7 +35,7 @@ function checkSpec(cluster: LintedCluster): readonly Finding[] {
   return found;
 }
 
-/** Those of the chart are judged by `checkValues`. */
+/** Omits the chart values, which `checkValues` checks. */
 function withoutValues({ install, ...others }: Feature['options']): Feature['options'] {
   if (!isRecord(install)) return others;
   const { values: _, ...own } = install;
@@ -54,12 +54,12 @@ function textSecrets(cluster: LintedCluster, value: unknown, path: Path): readon
   });
 }
 
-/** A password of digits alone is a number where nobody put it in quotes. */
+/** An unquoted all-digit password is parsed as a number. */
 function isWritten(value: unknown): boolean {
   return (typeof value === 'string' && value !== '') || typeof value === 'number' || typeof value === 'bigint';
 }
 
-/** These keys take text alone, and what is in them is used as it is: it works, and everybody who reads the file has it. */
+/** These keys accept only literal text. Credentials in them work, but anyone who reads the file can see them. */
 function checkAddresses(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
   const { manifests = [], chart, mirror } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
@@ -95,12 +95,12 @@ function formedSecrets(cluster: LintedCluster, text: string, path: Path): readon
 
 const FORMED_HINTS: Readonly<Record<string, string>> = {
   gitops: 'Write it under `credentials`, as a reference.',
-  gates: 'A gate can be a command, too, which may take it from the environment.',
+  gates: 'Use a `command` gate, which can read the secret from the environment.',
 };
 
-/** Patches are sent as they are written, but for `${NAME}` of `variables`. Many clusters run from a private repository: a warning. */
+/** Patches are sent as written, except for `${NAME}` variables. A plaintext secret is only a warning, because many repositories are private. */
 function checkPatches(cluster: LintedCluster): readonly Finding[] {
-  // Most documents reach many nodes.
+  // Cache the results, because most documents are shared by many nodes.
   const known = new Map<PatchDocument, readonly WrittenSecret[]>();
   return cluster.nodes.flatMap((node) =>
     cluster.patchesOf(node).documents.flatMap((document) => {
@@ -122,7 +122,7 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
   );
 }
 
-/** Charts get their values exactly as the file has them: for a secret, neither text nor a reference works there. */
+/** Chart values are passed on verbatim, so a plaintext secret is exposed and a reference is never resolved. */
 function checkValues(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
@@ -141,20 +141,20 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
       return findingAt(cluster, { ...byRule('secret-in-values'), message, hint }, [...root, ...path], root);
     }),
     ...referencesIn(values, [], cluster.file).map((path) => {
-      const message = `\`${path.join('.')}\` is a reference in the values of a chart, where Ichor looks up none`;
+      const message = `\`${path.join('.')}\` is a reference in the values of a chart, where Ichor does not resolve references`;
       return findingAt(cluster, { ...byRule('reference-in-values'), message, hint }, [...root, ...path], root);
     }),
   ]);
 }
 
-/** In the file: it may be named by classes and nodes alone. */
+/** The feature's path in the file. A feature may be set only on classes or nodes. */
 function placeIn(cluster: LintedCluster, { name, ofNodes = {} }: Feature): Path {
   const [node] = Object.keys(ofNodes);
   const own = ['features', name];
   return node === undefined || cluster.originOf(own) !== undefined ? own : ['nodes', node, ...own];
 }
 
-/** Only under names of secrets: `{file: …}` elsewhere may be a setting of the chart. */
+/** Finds references only under secret-like keys, since `{file: …}` elsewhere may be a chart setting. */
 function referencesIn(value: unknown, path: Path, file: string): readonly Path[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => referencesIn(item, [...path, index], file));
   if (!isRecord(value)) return [];
@@ -171,7 +171,7 @@ interface WrittenSecret {
   readonly path: Path;
 }
 
-/** At the fields that Talos itself hides, and wherever else people put them. */
+/** Finds secrets in the fields that Talos redacts, and in other likely fields. */
 function secretsOfPatch({ kind, value }: PatchDocument): readonly WrittenSecret[] {
   const ofTalos = secretFieldsIn(kind, value).flatMap(({ path, text }) =>
     isReferenceText(text) ? [] : [{ what: `\`${path.at(-1)}\``, path }],

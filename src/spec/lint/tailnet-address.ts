@@ -1,6 +1,6 @@
 /**
- * Addresses that Talos chooses by itself: the lowest one of a family (`NodeAddressController`). Beside a tailnet that is the LAN's for 10.0.0.0/8,
- * and the tailnet's for 172.16.0.0/12 and 192.168.0.0/16. With the tailnet down etcd then has no quorum.
+ * By default, Talos picks the lowest address of a family (`NodeAddressController`). A tailnet address therefore wins over a LAN in
+ * 172.16.0.0/12 or 192.168.0.0/16, though not over 10.0.0.0/8. etcd then loses quorum whenever the tailnet is down.
  */
 import { shortName } from '../../catalog/extensions/extensions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -26,7 +26,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const lan = parseIp(wantedIp(node) ?? subnet?.split('/')[0] ?? '');
   if (config === undefined || name === undefined || lan?.kind() !== 'ipv4' || isInside(lan.toString(), CGNAT))
     return [];
-  // Comes before 100.64.0.0.
+  // The LAN address sorts before 100.64.0.0, so Talos picks it.
   if ((lan.toByteArray()[0] ?? 0) < 100) return [];
   const open = [
     ...(node.role === 'controlplane' && config.etcdSubnets.length === 0 ? ['etcd'] : []),
@@ -47,7 +47,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   return [findingIn(cluster, problem, { node, config: [], spec })];
 }
 
-/** A feature binds both to the LAN by itself. */
+/** Ignores tailnets set up as a feature, which already binds etcd and the kubelet to the LAN. */
 function tailnetOf(cluster: ConfiguredCluster, node: NodeSpec): string | undefined {
   if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return undefined;
   const extensions = node.image.extensions.map(shortName);

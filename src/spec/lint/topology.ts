@@ -1,4 +1,4 @@
-/** How many machines of which role there are, and whether each can be told from the others. */
+/** Checks the number of control planes, the rollout limits, and that each machine is identifiable. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -67,7 +67,7 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
 function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { macs, uuid, serial, vmid } = node.identity;
   if (macs.length > 0 || uuid !== undefined || serial !== undefined || vmid !== undefined) return [];
-  // Its runtime gives it its address, and it has nothing else to be known by.
+  // A container is identified only by the address that its runtime assigns.
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
   const message =
     node.address.kind === 'dhcp' && node.dnsName === undefined

@@ -1,4 +1,4 @@
-/** What the checks of an add-on's values get and return. */
+/** The input and result types of the checks on add-on values. */
 import { isRecord, type Fields } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
@@ -24,7 +24,7 @@ export function cannotWork(value: string, predicate: string, hint = 'Remove the 
   return { ...byRule('addon-values'), value, message: `\`${value}\` ${predicate}`, hint };
 }
 
-/** Lists every value that is no map, with its dotted name. */
+/** Lists every non-map value with its dotted name. */
 export function leavesOf(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
   return Object.entries(values).flatMap(([key, value]) =>
     isRecord(value) ? leavesOf(value, `${prefix}${key}.`) : [[`${prefix}${key}`, value] as const],

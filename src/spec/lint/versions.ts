@@ -36,7 +36,7 @@ function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
   return [findingAt(cluster, { ...problem, ...whose(cluster, node) }, ['nodes', node.name, 'talos'], ['talos'])];
 }
 
-/** Once for each pair of versions, at the first node that has it. */
+/** The first node for each distinct key, so that a version problem is reported once. */
 function distinct(cluster: LintedCluster, key: (node: NodeSpec) => string): readonly NodeSpec[] {
   const first = new Map<string, NodeSpec>();
   for (const node of cluster.nodes) if (!first.has(key(node))) first.set(key(node), node);
@@ -71,7 +71,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
         ];
     return [
       ...old,
-      // A version that is known bad is not entered by an upgrade; clusters that run it go on running.
+      // Only a warning: upgrades refuse a known-bad version, but clusters already on it must stay manageable.
       ...versionAdvice(node.talos, (setting) => uses(cluster, setting)).map(({ severity, rule, message, hint }) =>
         at({
           severity: severity === 'error' ? 'warning' : severity,
@@ -95,7 +95,7 @@ function whose(cluster: LintedCluster, node: NodeSpec): { readonly node?: string
   return node.talos === cluster.talos && node.kubernetes === cluster.kubernetes ? {} : { node: node.name };
 }
 
-/** As many minors older than the API server may a kubelet be (Kubernetes' version skew policy). */
+/** The number of minors that a kubelet may lag behind the API server (Kubernetes version skew policy). */
 const MOST_BEHIND = 3;
 
 function checkSkew(cluster: LintedCluster): readonly Finding[] {

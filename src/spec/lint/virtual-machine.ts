@@ -18,12 +18,12 @@ export const virtualMachineRules: readonly LintRule[] = [
   { name: 'no Proxmox host carries the majority of etcd', check: checkSpread },
 ];
 
-/** Disks of Proxmox VE are on IDE, SATA, SCSI or VirtIO; NVMe disks come with a PCI device of the host. */
+/** Proxmox VE disks are IDE, SATA, SCSI or VirtIO. NVMe needs PCI passthrough. */
 export function lacksNvme(cluster: LintedCluster, { name, proxmox }: NodeSpec): boolean {
   return proxmox !== undefined && cluster.originOf(['nodes', name, 'proxmox', 'hostpci']) === undefined;
 }
 
-/** The problem in words, if one host carries the majority of the control planes and the file knows enough hosts to avoid that. */
+/** Returns a message if one host has at least half of the control planes although the file lists enough hosts to avoid that. */
 export function crowdedHost(
   cluster: Pick<Cluster, 'nodes'>,
   hostOf: (node: NodeSpec) => string | undefined,
@@ -63,7 +63,7 @@ function checkEach(
   });
 }
 
-/** Machines may also be made with Terraform or by hand, so this is only a notice: nobody should wait for Ichor to make them. */
+/** Tells the user that Ichor will not create these VMs. Only a notice, since they may be created with Terraform or by hand. */
 function checkMakers(cluster: LintedCluster): readonly Finding[] {
   const left = cluster.nodes.filter(({ proxmox }) => proxmox !== undefined && proxmox.api === undefined);
   const [first] = left;
@@ -98,7 +98,7 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
     found.push({
       key: 'url',
       ...byRule('vm-incomplete'),
-      message: `the virtual machine of \`${node.name}\` cannot be made: \`proxmox\` says nothing of ${missing.join(', ')}`,
+      message: `the virtual machine of \`${node.name}\` cannot be made: \`proxmox\` lacks ${missing.join(', ')}`,
       hint: 'Write them on the node or its class, or take `url` out if the machine is made by other means.',
     });
   if (node.platform !== 'nocloud' && node.platform !== 'metal')
@@ -135,7 +135,7 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
 const GIB = 2n ** 30n;
 /** Talos' documented minimum. */
 const LEAST_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
-/** Below x86-64-v2, which Talos needs since 1.0 (talos/docs system-requirements). */
+/** CPU types below x86-64-v2, which Talos has required since 1.0 (talos/docs system-requirements). */
 const OLD_PROCESSORS =
   /^(kvm(32|64)|qemu(32|64)|[3456]86|pentium\d?|athlon|core2?duo|coreduo|phenom|Conroe|Penryn|Opteron_G[12])$/i;
 
@@ -163,7 +163,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
     found.push({
       key: 'scsihw',
       ...byRule('vm-scsihw'),
-      message: `\`${name}\` has the SCSI controller ${scsihw}: its disk is no virtio disk, which \`install: {disk: virtio}\` looks for, and slow`,
+      message: `\`${name}\` has the SCSI controller ${scsihw}: its disk is slow, and \`install: {disk: virtio}\` does not match it`,
       hint: 'Write virtio-scsi-pci.',
     });
   return found;
@@ -194,7 +194,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       key: 'balloon',
       severity: 'warning',
       rule: 'vm-balloon',
-      message: `\`${name}\` may lose memory to other machines of its host, down to \`balloon\`: Kubernetes has promised to its pods what it saw at the start`,
+      message: `\`${name}\` may lose memory to other machines of its host, down to \`balloon\`: Kubernetes schedules pods against the memory that it saw at startup`,
       hint: 'Leave `balloon` out.',
     });
   return found;

@@ -41,7 +41,7 @@ function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): reado
   });
 }
 
-/** A VirtIO card takes no larger MTU than its host has given it. */
+/** A VirtIO card cannot exceed the MTU that its host sets. */
 function checkMtus(node: NodeSpec): readonly Problem[] {
   return wantedLinks(node, undefined).flatMap((link): readonly Problem[] => {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;

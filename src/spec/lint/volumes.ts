@@ -1,4 +1,4 @@
-/** How volumes choose their disks: not at all, by names that move between boots, by what no disk has, or where no room is left for them. */
+/** Checks volume disk selectors that are missing, use unstable names, match no disk, or choose a disk with no free space. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EffectiveVolume } from '../../talos/effective/storage.ts';
@@ -36,11 +36,11 @@ export const volumeConfigRules: readonly ConfigRule[] = [
 ];
 
 function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
-  // Talos' validation reports these at their place in the patch.
+  // Talos' validation reports these volumes at their position in the patch.
   if (volume.isFromPatch || volume.isUnpartitioned) return [];
   if (Object.keys(volume.disk).length > 0 || volume.kind === 'system' || volume.kind === 'existing') return [];
   const path = ['nodes', node.name, 'volumes', volume.name];
-  const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, and Talos makes none without`;
+  const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, so Talos cannot create it`;
   const hint =
     'Write which disk it is on: `disk: system` for the one that Talos is on, `disk: nvme`, or a selector from `ichor discover`.';
   const problem = { ...byRule('volume-without-disk'), message, hint, node: node.name } as const;
@@ -74,7 +74,7 @@ function placed(
   return { ...problem, node: node.name, ...(where && { where }) };
 }
 
-/** NVMe numbers move between boots; one such volume was made on the disk of a Ceph OSD. */
+/** NVMe numbers change between boots. A volume selected this way has ended up on a Ceph OSD's disk. */
 function byName(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
   const device = match === undefined ? undefined : kernelNameIn({ expression: match });
   // The only disk of a VM always has the same name.
@@ -100,7 +100,7 @@ function byNothing(node: NodeSpec, { name, match }: EffectiveVolume): Problem | 
   if (never === undefined) return undefined;
   return {
     ...byRule('volume-disk-never'),
-    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that none matches: ${never.why}. The volume is never made`,
+    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${never.why}. The volume is never made`,
     hint: never.hint,
   };
 }
@@ -119,12 +119,12 @@ function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveC
   };
 }
 
-/** Of a VM with one disk of a known size the sizes are added up elsewhere. */
+/** For a VM with one disk of known size, another check adds up the volume sizes. */
 function hasBudget({ proxmox }: NodeSpec): boolean {
   return proxmox?.diskBytes !== undefined && proxmox.hasMoreDisks !== true;
 }
 
-/** Said so, or by the same serial number, WWID or path as the install disk. */
+/** True if the selector uses `system_disk`, or the install disk's serial number, WWID or path. */
 function takesSystemDisk(match = '', { install }: EffectiveConfig): boolean {
   if (/\|\||\?/.test(match)) return false;
   if (/(?<!!\s*)\bsystem_disk\b(?!\s*==\s*false)/.test(match)) return true;

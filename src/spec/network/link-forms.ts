@@ -26,39 +26,39 @@ export interface WantedRoute {
 
 export interface WantedVip {
   readonly ip: string;
-  /** Additional settings of a cloud's VIP, in v1alpha1's words. */
+  /** Additional settings of a cloud VIP, in v1alpha1 format. */
   readonly rest: Words;
 }
 
 /** Settings that links and VLANs have in common. */
 export interface Addressing {
-  /** As CIDR. */
+  /** Addresses in CIDR notation. */
   readonly addresses: readonly string[];
   readonly routes: readonly WantedRoute[];
-  /** Undefined when nothing is said. */
+  /** Undefined if the file does not set it. */
   readonly dhcp?: boolean;
   readonly dhcpOptions: Words;
   readonly mtu?: number;
   readonly vips: readonly WantedVip[];
-  /** Other words, carried through. */
+  /** Other keys, passed through unchanged. */
   readonly rest: Words;
 }
 
 export interface VlanForm extends Addressing {
   readonly id: unknown;
-  /** A name of its own; Talos makes one of parent and id. */
+  /** An explicit name. By default, Talos derives one from the parent and id. */
   readonly name?: string;
 }
 
 export interface LinkForm extends Addressing {
   readonly type: LinkType;
   readonly choice: LinkChoice;
-  /** Its name in the cluster file, also when it is chosen by something else. */
+  /** The link's name in the cluster file, even if it is selected by MAC or selector. */
   readonly ownName?: string;
-  /** Options of the bond or bridge, without its ports; the peers of WireGuard. */
+  /** The bond or bridge options without the ports, or the WireGuard settings. */
   readonly options: Words;
   readonly ports: readonly LinkChoice[];
-  /** The bridge that it is a port of, said at the port. */
+  /** The bridge named in this link's `bridgePort`. */
   readonly master?: string;
   readonly vlans: readonly VlanForm[];
   readonly isIgnored: boolean;
@@ -90,7 +90,7 @@ export function linkForm(link: Link): LinkForm {
   };
 }
 
-/** Talos' own rule: too long a name of the parent is shortened to four letters and a part of its hash (machinery `VLANLinkName`). */
+/** Like Talos (machinery `VLANLinkName`), shortens a long parent name to four letters plus part of its hash. */
 export function vlanLinkName(parent: string, id: unknown): string {
   if (parent.length <= LONGEST_NAME - 5) return `${parent}.${String(id)}`;
   const hash = createHash('sha256').update(parent).digest('hex').slice(0, 6);
@@ -150,7 +150,7 @@ function vlanForm(words: Words): VlanForm {
 function addressing(words: Words): Addressing {
   const { addresses, cidr, routes, dhcp, dhcpOptions, mtu, vip, ...rest } = words;
   const options = isRecord(dhcpOptions) ? dhcpOptions : {};
-  // Both families switched off is no DHCP at all.
+  // DHCP is off if both IP families are disabled.
   const isEmpty = options['ipv4'] === false && options['ipv6'] !== true;
   return {
     addresses: [...addressTexts(addresses), ...addressTexts([cidr])].map(withLength),

@@ -1,7 +1,6 @@
 /**
- * The links that the spec asks for on a node, with its address, gateway and VIP on the one that carries them. Both the effective network
- * and the rendered config are made from this, so that checks judge the same links that are sent. A link is chosen by MAC, selector or
- * explicit name, never by a guessed one.
+ * The links that the spec requests for a node, with address, gateway and VIP assigned to the primary link. Both the checks and the renderer
+ * use this, so they see the same links. A link is chosen by MAC, selector or explicit name, never by a guessed name.
  */
 import { parseIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
@@ -15,36 +14,36 @@ export interface WantedVlan extends VlanForm {
 }
 
 export interface WantedLink extends Omit<LinkForm, 'vlans' | 'ports'> {
-  /** The name in the documents: its own name, or an alias for the link that a MAC or selector finds. */
+  /** The link's name in the documents: its own, or an alias if it is chosen by MAC or selector. */
   readonly name: string;
   readonly dhcp: boolean;
   readonly isPrimary: boolean;
   readonly vlans: readonly WantedVlan[];
   readonly ports: readonly WantedPort[];
-  /** It is a port of this bond or bridge. */
+  /** The bond or bridge that this link is a port of. */
   readonly masterName?: string;
   readonly isBridgePort: boolean;
-  /** Its place in the node's `links`; absent when the address alone asks for it. */
+  /** The index in the node's `links`. Absent if the link is implied by the address. */
   readonly index?: number;
-  /** Nothing tells which link has the address: every physical one is meant. */
+  /** True if the file identifies no link for the address, so any physical link matches. */
   readonly isAnyPhysical: boolean;
 }
 
 export interface WantedPort {
-  /** In the documents. */
+  /** The port's name in the documents. */
   readonly name: string;
   readonly choice: LinkChoice;
-  /** Its place among the wanted links, when it is one of them. */
+  /** The port's index among the wanted links, if it has its own entry. */
   readonly link?: number;
 }
 
-/** The alias of the link that carries the node's address, when it is chosen by MAC or selector; patches may name it so. */
+/** The alias of the link that carries the node's address, if that link is chosen by MAC or selector. Patches may use it. */
 export const PRIMARY_ALIAS = 'primary';
 
-/** The lint and then the render ask for the links of the same node. */
+/** A cache, because both lint and render ask for each node's links. */
 const known = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly WantedLink[] }>();
 
-/** `vip` is the cluster's, for control planes. */
+/** `vip` is the cluster's VIP, passed only for control planes. */
 export function wantedLinks(node: NodeSpec, vip: string | undefined): readonly WantedLink[] {
   const before = known.get(node);
   if (before !== undefined && before.vip === vip) return before.links;
@@ -117,7 +116,7 @@ function primaryPlace(node: NodeSpec, forms: readonly LinkForm[]): PrimaryPlace 
   if (group >= 0) return { link: group };
   const index = forms.findIndex(({ choice }) => macOf(choice) === mac);
   if (index >= 0) return { link: index };
-  // "The physical link" of a machine whose MAC is known is that one.
+  // If the MAC is known, narrow `{physical: true}` to that card.
   const physical = forms.findIndex((form) => isPhysicalAlone(form.choice) && !isPort(form, forms));
   return physical >= 0 ? { link: physical, mac } : { link: undefined, form: bare({ kind: 'mac', mac }) };
 }
@@ -149,7 +148,7 @@ function byAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryPlace | u
   return undefined;
 }
 
-/** When the file gives neither MAC nor name: whether this link may have the node's address. */
+/** Whether this link could carry the node's address. Used if the file gives neither MAC nor link name. */
 function mayCarry({ address }: NodeSpec, form: LinkForm): boolean {
   if (form.type === 'dummy' || form.type === 'wireguard' || form.isIgnored || form.addresses.length > 0) return false;
   return address.kind === 'static' ? form.dhcp !== true : form.dhcp !== false;
@@ -215,12 +214,12 @@ function ipOf(cidr: string): string {
   return cidr.split('/')[0] ?? cidr;
 }
 
-/** A bare address in `links` gets such a prefix; the node's own address has that of its subnet. */
+/** A bare address in `links` gets /32 or /128, but the node's own address should keep its subnet prefix. */
 function isHostRoute(cidr: string): boolean {
   return cidr.endsWith('/32') || cidr.endsWith('/128');
 }
 
-/** A gateway of the other family leads nowhere. */
+/** A gateway is usable only if the link has an address of the same IP family. */
 function isReached(gateway: string, addresses: readonly string[]): boolean {
   return addresses.some((text) => parseIp(ipOf(text))?.kind() === parseIp(gateway)?.kind());
 }
@@ -233,7 +232,7 @@ function hasDefault(gateway: string, { routes }: Addressing): boolean {
   );
 }
 
-/** Names that the kernel gives by itself: an alias like that could be another link's own. */
+/** Kernel-assigned names. Using one as an alias could collide with another link. */
 const KERNEL_NAME = /^(lo|eth\d|en[opsx]|wl|ww|ib|bond\d|br\d|veth|dummy\d|tun|tap|wg\d|vlan\d|usb\d)/;
 
 function linkNames(forms: readonly LinkForm[], primary: { readonly link: number }): readonly string[] {
@@ -277,7 +276,7 @@ function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly
   });
 }
 
-/** A VLAN by the name of its parent in the cluster file, under the parent's name in the documents. */
+/** Translates a VLAN's `parent.id` name in the cluster file to its name in the documents. */
 function vlanNamed(name: string, forms: readonly LinkForm[], names: readonly string[]): string {
   for (const [index, { ownName, vlans }] of forms.entries()) {
     const vlan = vlans.find(({ id }) => ownName !== undefined && `${ownName}.${String(id)}` === name);

@@ -1,4 +1,4 @@
-/** Turns what zod finds into findings: at the place in the file, in plain words, with the nearest right word. */
+/** Converts zod issues to findings with a source position, a plain message and a spelling suggestion. */
 import * as z from 'zod';
 import { explainElsewhere, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
 import { nearest } from '../../catalog/nearest.ts';
@@ -18,7 +18,7 @@ export interface PlacedFinding {
   readonly path: Path;
   /** For an unknown key: the path that was probably meant. */
   readonly meant?: Path;
-  /** For a misspelt word: the one that was probably meant. */
+  /** The probable correction of a misspelt value. */
   readonly word?: string;
   /** The value may be a secret: the lines around it must not be shown as they are. */
   readonly isHidden?: boolean;
@@ -53,7 +53,7 @@ function pathKey(key: PropertyKey): string | number {
   return typeof key === 'number' ? key : String(key);
 }
 
-/** Of a union's branches the one that the value was surely meant for: right kind of value, and the fewest mistakes. */
+/** The union branch that the value was probably meant for: the right type, with the fewest issues. */
 function closestBranch(branches: readonly (readonly Issue[])[]): readonly Issue[] | undefined {
   const meant = branches.filter(
     (issues) =>
@@ -85,21 +85,19 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   };
 }
 
-/** A right word one level too high: `vip` beside `network`. */
+/** Detects a valid key written one level too high, such as `vip` next to `network`. */
 function placeBelow({ schema }: Context, parent: Path, key: string): string | undefined {
   const above = keysAt(schema, parent).find((name) => keysAt(schema, [...parent, name]).includes(key));
   return above === undefined ? undefined : `\`${above}: {${key}: …}\``;
 }
 
-/** A right word one level or more too low. */
+/** Detects a top-level key written inside another key. */
 function placeAtTop({ schema }: Context, parent: Path, key: string): string | undefined {
   if (parent.length === 0 || !keysAt(schema, []).includes(key)) return undefined;
   return `a key at the top of the file: \`${key}\``;
 }
 
-/** The version in the file may itself be one of the mistakes. */
-
-/** For a list of packages: the extensions that have the same. */
+/** Suggests the extensions that provide a list of packages. Uses the newest Talos, because the file's version may itself be invalid. */
 function extensionHint(context: Context, path: Path): string {
   const value = treeAt(context.tree, path);
   const items = value?.kind === 'list' ? value.items : [];

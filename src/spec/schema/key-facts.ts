@@ -8,7 +8,7 @@ import { schemaKeys } from './keys.ts';
 
 export interface KeyFacts {
   readonly name: string;
-  /** Every place at which it is valid. */
+  /** Every path at which the key is valid. */
   readonly paths: readonly string[];
   readonly type: string;
   readonly description: string;
@@ -18,7 +18,7 @@ export interface KeyFacts {
   readonly changeNote: string | undefined;
 }
 
-/** In the order of the reference. */
+/** The facts for all keys, in reference order. */
 export function keyFacts(): readonly KeyFacts[] {
   const keys = schemaKeys();
   return Object.entries(KEYS).flatMap(([name, [description, byDefault, example, change, changeNote]]) => {
@@ -48,7 +48,7 @@ export function optionFacts(): readonly KeyFacts[] {
       const name = `features.${feature}.${option}`;
       const paths = [name, `classes.NAME.${name}`, `nodes.NAME.${name}`];
       const type = values?.map((value) => `\`${value}\``).join(' or ') ?? OPTION_TYPES[kind];
-      // The default has its own line, and a file name or a value keeps its case.
+      // Strip the default, which is shown separately. Capitalise the text unless it starts with a file name or value.
       const text = brief.replace(/; [^;]*(by default|when absent)$/, '');
       const description = `${text.replace(/^[a-z](?=[a-z]* (?!\())/, (first) => first.toUpperCase())}.`;
       return [{ name, paths, type, description, byDefault, example, change, changeNote: undefined }];
@@ -56,7 +56,7 @@ export function optionFacts(): readonly KeyFacts[] {
   );
 }
 
-/** For a key that is valid in more than one layer. */
+/** Describes the layers in which a key is valid, if there are several. */
 export function layersOf({ name, paths }: KeyFacts): string | undefined {
   const isOfClass = paths.some((path) => path.startsWith('classes.')) && !name.startsWith('classes');
   if (!isOfClass) return undefined;

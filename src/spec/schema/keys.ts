@@ -6,17 +6,17 @@ import { referenceOrText, secretReference } from './scalars.ts';
 export interface SchemaKey {
   /** `NAME` stands for any name in a map, `[]` for an item of a list: `nodes.NAME.links[].mtu`. */
   readonly path: string;
-  /** The path that it is documented under. It differs for keys that are valid in several places. */
+  /** The path under which the key is documented. It may differ from `path` if the key is valid at several paths. */
   readonly entry: string;
   /** `list of text`, `true or false` */
   readonly type: string;
   readonly schema: z.core.$ZodType;
 }
 
-/** Every key at every place, in the order of the schema. A key that several forms of a map have is listed once. */
+/** Every key path, in schema order. A key shared by several union branches is listed once. */
 export function schemaKeys(): readonly SchemaKey[] {
   const found = fieldsBelow(documentSchema, '');
-  // Of the places that share one map, the shortest path documents its keys.
+  // A map used at several paths is documented under the shortest.
   const homes = new Map<unknown, string>();
   for (const { owner, parent } of found) {
     const known = homes.get(owner);
@@ -51,7 +51,7 @@ function fieldsBelow(schema: z.core.$ZodType, path: string): readonly Field[] {
   ]);
 }
 
-/** A key of a class is that of a node, and one that the top level has too is documented there. */
+/** Class keys are documented under `nodes`, or at the top level if they are valid there too. */
 function withoutLayer(path: string): string {
   const [, rest, key = ''] = /^(?:nodes|classes)\.NAME\.((\w+).*)$/.exec(path) ?? [];
   if (rest === undefined || key === 'extends') return path;

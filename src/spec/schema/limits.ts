@@ -1,4 +1,4 @@
-/** `limits`: how many nodes may be away, which go first, and when. */
+/** `limits`: how many nodes may be down at once, in what order, and when. */
 import * as z from 'zod';
 import { hostname } from './scalars.ts';
 import { HOURS, WEEKDAYS } from './window.ts';

@@ -163,7 +163,7 @@ const address = z.union(
   'expected an address such as 10.0.4.101 (static), dhcp, {reserved: 10.0.4.101} or {unmanaged: 10.0.4.101}; a name goes under `dnsName`',
 );
 
-/** Patches come out of the tree as text; the other forms are what a person writes. */
+/** The loader passes patches as text. The other forms describe what users write in the file. */
 const patches = z.array(z.union([z.string(), freeMap, z.array(z.unknown())]), 'expected a list of patches');
 
 const installation = z.union(
@@ -180,7 +180,7 @@ const installation = z.union(
   'expected true, or a map with version, chart, repository, manifests or values',
 );
 
-/** What every feature takes besides its own options. */
+/** Options common to all features. */
 export const sharedOptions = {
   after: z.string().optional(),
   install: installation.optional(),

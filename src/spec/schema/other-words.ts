@@ -1,4 +1,4 @@
-/** Talhelper's and Talos' own words for what has another name or place in a cluster file. */
+/** Maps talhelper and Talos keys to their cluster file equivalents. */
 
 const WORDS: Readonly<Record<string, string>> = {
   clusterName: '`name`',
@@ -30,7 +30,7 @@ const WORDS: Readonly<Record<string, string>> = {
   cluster: '`patches`, as an item: `- cluster: …`',
 };
 
-/** The key of this file for a key of another tool. */
+/** The cluster file equivalent of another tool's key. */
 export function ownWordFor(word: string): string | undefined {
   return Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
 }

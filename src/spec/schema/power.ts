@@ -1,4 +1,4 @@
-/** The `power` key: the ways in which a machine is switched, and told from what to boot. */
+/** The `power` key: how to power a machine on and off, and how to set its boot device. */
 import * as z from 'zod';
 import { ip, referenceOrText, secretReference } from './scalars.ts';
 

@@ -1,4 +1,4 @@
-/** Keys of a virtual machine on Proxmox VE, by the names of its own API where it has one. */
+/** The keys of a Proxmox VE virtual machine, named as in the Proxmox API where possible. */
 import * as z from 'zod';
 import { freeMap, mac, names, referenceOrText, size } from './scalars.ts';
 

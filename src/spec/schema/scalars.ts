@@ -51,14 +51,14 @@ export const hostname = z
 export const size = z
   .union([z.string(), z.int().nonnegative()], 'expected a size such as 500GB or 8GiB')
   .refine((value) => parseSize(String(value)) !== undefined, 'expected a size such as 500GB (decimal) or 8GiB (binary)')
-  // No size in the file is counted in bytes: `100` surely means 100 GB.
+  // Reject small sizes without a unit: `100` almost certainly means 100 GB, not bytes.
   .refine(
     (value) => !/^\s*[1-9]\d{0,5}\s*$/.test(String(value)),
     'expected a size with its unit, such as 500GB or 8GiB',
   )
   .meta({ title: 'size' });
 
-/** Talos' forms that depend on the disk: `60%` of what is free, or all of it but `-100GiB` or `-25%`. */
+/** Also accepts Talos' relative sizes: a share of the free space (`60%`), or the free space minus an amount (`-100GiB`, `-25%`). */
 export const maxSize = z
   .union(
     [size, z.string().refine(isRelativeSize)],
@@ -107,7 +107,7 @@ export const secretReference = z
 /** Text is accepted here so that the lint can explain the mistake: a secret must never be in the file. */
 export const referenceOrText = z.union([secretReference, z.string()], REFERENCE_EXPECTED);
 
-/** Talos' own words, carried through: any map. */
+/** Any map, passed through to Talos unchanged. */
 export const freeMap = z.record(z.string(), z.unknown(), 'expected a map');
 
 /** Files are read by `values-files.ts`. */

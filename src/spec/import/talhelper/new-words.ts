@@ -1,6 +1,6 @@
 /**
- * Patches of a project for Talos 1.14 or later, in the documents of that version. Talos refuses the older words beside the documents that it
- * generates, and talhelper refuses such a project.
+ * Migrates a project's patches to the document format of Talos 1.14 and later. Talos rejects legacy fields that conflict with its generated
+ * documents, and so does talhelper.
  */
 import { isAtLeastMinor } from '../../../catalog/version.ts';
 import { divideByRole } from '../../../talos/migrate/by-role.ts';
@@ -10,9 +10,9 @@ import { isTemplate } from './made.ts';
 import type { PatchSource } from './patch-reader.ts';
 import type { Project, ProjectNode } from './project.ts';
 
-/** The first Talos whose generated configs are documents throughout. */
+/** The first Talos minor whose generated configs use documents throughout. */
 const SINCE = '1.14';
-/** Words of every version since this one are known. */
+/** The oldest config format that can be migrated. */
 const FROM = 'v1.11.0';
 
 export function inWordsOfTalos(text: string, talos: string): string {
@@ -52,7 +52,10 @@ class NewWords {
     this.#project = project;
   }
 
-  /** Workers ignored what only control planes read; since 1.14 they refuse their config for it. */
+  /**
+   * Migrates a node's patches, and strips control plane settings from workers. Workers used to ignore those settings, but reject them since
+   * 1.14.
+   */
   ofNode(node: ProjectNode, patches: readonly PatchSource[]): readonly PatchSource[] {
     return patches.flatMap((patch) => {
       if (!node.isControlPlane) return this.divided(patch).all ?? [];
@@ -63,7 +66,7 @@ class NewWords {
 
   divided(patch: PatchSource): DividedSource {
     const migrated = this.#migrated(patch);
-    // Nothing is left of what has no meaning any more.
+    // A patch with only obsolete settings migrates to nothing.
     if (migrated.text.trim() === '') return {};
     const parts = divideByRole(migrated.text);
     if (parts.controlPlanes === '') return { all: migrated };
@@ -75,7 +78,7 @@ class NewWords {
 
   notes(): readonly ImportNote[] {
     if (this.#changed.size === 0) return [];
-    const reason = `Talos ${SINCE} refuses the older words beside the documents that it generates; these are the documents that took their place`;
+    const reason = `Talos ${SINCE} rejects legacy fields that conflict with its generated documents, so these patches were converted to documents`;
     const places = [...this.#changed];
     const more = places.length > 3 ? ` and ${places.length - 3} more` : '';
     return [
@@ -105,7 +108,7 @@ class NewWords {
   }
 }
 
-/** Its file, if it had one, says something else now. */
+/** Drops the file reference, because the file no longer matches the text. */
 function withText({ place, remarks }: PatchSource, text: string, referring: string | undefined): PatchSource {
   return { text, place, ...(referring !== undefined && { referring }), ...(remarks !== undefined && { remarks }) };
 }

@@ -1,4 +1,7 @@
-/** A talhelper node's own settings, network and image apart: install disk, labels, taints, volumes, and patches for what has no word. */
+/**
+ * Imports a talhelper node's settings other than network and image: install disk, labels, taints and volumes. Settings without a cluster file
+ * key become patches.
+ */
 import {
   hasKubernetesDocuments,
   hasNetworkDocuments,
@@ -64,7 +67,7 @@ interface InstallWord {
   readonly patches: readonly DraftPatch[];
 }
 
-/** Both a disk and a selector may be said; Talos takes the selector first, and so does the file. */
+/** If both a disk and a selector are set, the selector wins, as in Talos. */
 function installWord(values: PlainMap): InstallWord {
   const disk = asText(values['installDisk']) ?? '';
   const selector = isRecord(values['installDiskSelector']) ? values['installDiskSelector'] : undefined;
@@ -79,7 +82,7 @@ function installWord(values: PlainMap): InstallWord {
   return { word: { disk: written }, patches: disk === '' ? [] : [patch] };
 }
 
-/** Talos' reader does not mind how a unit is spelt: `<= 300Gb` → `<= 300GB`. */
+/** Normalises the unit, which Talos reads case-insensitively: `<= 300Gb` → `<= 300GB`. */
 function sizeWord(text: string): string {
   return text.replace(
     /([kmgtp])(i?)b?\s*$/i,
@@ -122,7 +125,7 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
   return found;
 }
 
-/** Another host name would be another Node in Kubernetes. */
+/** Leaves the hostname to DHCP or Talos, because changing it would register a new Kubernetes Node. */
 function withoutHostname(isDocumented: boolean): readonly DraftPatch[] {
   const comment = '`ignoreHostname`: the machine is named by DHCP or Talos, as before';
   if (!isDocumented)

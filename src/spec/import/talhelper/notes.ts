@@ -25,7 +25,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
       'Ichor manages 1.11 and later: it is imported, and refused by `check` and `render` until it is raised',
     );
   if (asText(project.values['talosVersion']) === undefined)
-    add('talosVersion', 'check', project.talos, 'none was written; this is what talhelper 3.1.16 takes');
+    add('talosVersion', 'check', project.talos, 'no version is set, so the default of talhelper 3.1.16 is used');
   if (project.secrets === undefined)
     add(
       'talsecret.sops.yaml',
@@ -40,7 +40,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
         `imageFactory.${key}`,
         'lost',
         JSON.stringify(factory[key]),
-        'the factory is spoken to by its own API; only its address is kept',
+        'Ichor uses the standard Image Factory API, so only the address is kept',
       );
   }
   const endpoint = asText(project.values['endpoint']) ?? '';
@@ -65,7 +65,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       'ipAddress',
       'changed',
       `${name} at ${address}`,
-      'one config for several machines became as many nodes, each with a name of its own',
+      'one config for several machines became one node per machine, each with its own name',
     );
   if (values['ignoreHostname'] === true) add('ignoreHostname', 'check', name, UNNAMED);
   if (parseIp(address) === undefined)
@@ -78,8 +78,8 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
   if (isRecord(values['imageSchematic'])) {
     const isKept = bootWord(source)?.['media'] !== undefined;
     const reason = isKept
-      ? '`boot.media` keeps its id: what stick and ISO carry; the factory has to know it'
-      : 'what is booted from network or disk is the node’s own image';
+      ? '`boot.media` keeps its id for USB sticks and ISOs; the factory must already know that schematic'
+      : 'a network or disk boot uses the node’s own image';
     add('imageSchematic', isKept ? 'changed' : 'lost', 'a schematic for boot media', reason);
   }
   const { written } = machineSpecOf(source);
@@ -89,7 +89,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
         `machineSpec.${key}`,
         'lost',
         JSON.stringify(written[key]),
-        'it says how talhelper names boot media, which is chosen when they are made',
+        'this option selects talhelper’s boot media; with Ichor you choose them when you create them',
       );
   }
   if (values['filenameTmpl'] !== undefined)
@@ -104,7 +104,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       'noSchematicValidate',
       'lost',
       String(values['noSchematicValidate']),
-      '`ichor check` holds extensions against its catalogue; an own factory’s names it only warns of',
+      '`ichor check` validates extensions against its catalogue, and only warns about those of a custom factory',
     );
   return notes;
 }

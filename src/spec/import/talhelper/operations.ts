@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { isRecord } from '../../patch-facts.ts';
 import { plainDocuments } from '../plain-yaml.ts';
 
-/** Undefined for any other patch, and where a merge would not do the same: places in lists, tests, moves, empty values. */
+/** Returns undefined if the text is not a JSON patch or a merge cannot express it (list indices, tests, moves, empty values). */
 export function mergeOfOperations(text: string): string | undefined {
   if (text.includes('{{')) return undefined;
   const [operations, ...others] = plainDocuments(text);
@@ -29,7 +29,7 @@ function put(merge: Record<string, unknown>, { op, path, value }: Readonly<Recor
   return (op === 'add' || op === 'replace') && isPlain && place(merge, steps, value);
 }
 
-/** False when there is a value already, on the way or at its end. */
+/** Returns false if the path, or one of its parents, already has a value. */
 function place(merge: Record<string, unknown>, steps: readonly string[], value: unknown): boolean {
   const [step, ...rest] = steps;
   if (step === undefined || step === '' || /^(?:-|[0-9]+)$/.test(step)) return false;

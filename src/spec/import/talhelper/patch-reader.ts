@@ -1,4 +1,4 @@
-/** Patches, manifests and files of a talhelper project: written in place or in files of their own, with variables put in. */
+/** Reads a talhelper project's patches, manifests and files, inline or referenced, and substitutes their variables. */
 import { IchorError } from '../../../base/errors.ts';
 import { filledPatch } from '../../patch-variables.ts';
 import type { ImportNote } from '../note.ts';
@@ -12,19 +12,19 @@ import type { ProjectFile, ProjectSource } from './project.ts';
 import type { ProjectVariables } from './project-variables.ts';
 import { withoutComments } from './substitute.ts';
 
-/** Its text with variables put in, and what it was made of. */
+/** A patch with its variables substituted, and its source. */
 export interface PatchSource {
   readonly text: string;
-  /** With `${NAME}` for each variable that no file may show; undefined where that cannot be told from the text. */
+  /** The text with secret variables left as `${NAME}`. Undefined if that form cannot be derived. */
   readonly referring?: string;
   /** `@path` as it was written, when the file can be used as it is. */
   readonly reference?: string;
   readonly place: string;
-  /** The file that it comes from, when only its variables prevent that it is used as it is. */
+  /** The source file, if only its variables prevent referencing it directly. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
-  /** An extra manifest as its file has it, which is how talhelper takes it. */
+  /** The raw text of an extra manifest, which is what talhelper uses. */
   readonly written?: string;
-  /** The comments at it in talconfig.yaml. */
+  /** The comments on the patch in talconfig.yaml. */
   readonly remarks?: readonly Remark[];
 }
 
@@ -32,9 +32,9 @@ export interface PatchReaderParts {
   readonly source: ProjectSource;
   readonly variables: ProjectVariables;
   readonly notes: ImportNote[];
-  /** Those of talconfig.yaml. */
+  /** The comments in talconfig.yaml. */
   readonly comments: readonly FileComment[];
-  /** talconfig.yaml with `${NAME}` for each variable that no file may show. */
+  /** talconfig.yaml with secret variables left as `${NAME}`. */
   readonly referring: unknown;
 }
 
@@ -64,7 +64,7 @@ export class PatchReader {
     return remarks.length > 0 ? { remarks } : {};
   }
 
-  /** talhelper puts these files behind the config as they are written, variables included. */
+  /** talhelper appends these files to the config verbatim, without substituting variables. */
   async manifests(files: readonly string[], place: string): Promise<readonly PatchSource[]> {
     const manifests = await this.patches(files.map(asReference), place);
     return Promise.all(
@@ -75,7 +75,7 @@ export class PatchReader {
     );
   }
 
-  /** Entries of which one field may be `@file`. */
+  /** Reads list entries, replacing an `@file` in `field` with the file's content. */
   async contents(list: unknown, place: string, field: string): Promise<readonly PlainMap[]> {
     const entries: PlainMap[] = [];
     for (const [index, entry] of recordList(list).entries()) {
@@ -96,7 +96,7 @@ export class PatchReader {
     return entries;
   }
 
-  /** A patch that holds nothing, or only words, changes nothing. */
+  /** An empty text or a plain scalar is not a patch. */
   #isPatch({ text }: PatchSource, place: string): boolean {
     if (text.includes('{{')) return true;
     const documents = plainDocuments(text);
@@ -111,7 +111,7 @@ export class PatchReader {
     return false;
   }
 
-  /** Exactly what the operations do, in a form that every config takes. */
+  /** Converts a JSON patch to an equivalent strategic merge, which works on any config. */
   #merged(patch: PatchSource, place: string): PatchSource {
     const text = mergeOfOperations(patch.text);
     if (text === undefined) return patch;
@@ -126,7 +126,7 @@ export class PatchReader {
     return { text, place: patch.place, ...(referring !== undefined && { referring }) };
   }
 
-  /** Talos' own loader takes a path without @ as well; then nothing is put into the file's text. */
+  /** Talos' loader also accepts a path without @. Variables are not substituted in such a file. */
   async #inlinePatch(written: string, place: string): Promise<PatchSource> {
     const isPath = /^[^\s:{}[\]]+$/.test(written.trim());
     const file = isPath ? await this.#parts.source.read(written.trim()) : undefined;
@@ -164,7 +164,7 @@ export class PatchReader {
     return { text: closedBlock(file.text), place: path, ...(referring !== undefined && { referring }) };
   }
 
-  /** Only where the values make the same of it: one of several lines may have been more than a text. */
+  /** Keeps the `${NAME}` form only if filling it in gives the same patch. A multi-line value may have added YAML structure. */
   #referringTo(text: string, written: string | undefined): Pick<PatchSource, 'referring'> {
     if (written === undefined || text.includes('{{')) return {};
     const referring = closedBlock(written);

@@ -1,11 +1,11 @@
-/** Patches as texts: read, compared, and found again in their file. */
+/** Helpers that parse, compare and locate patch texts. */
 import { IchorError } from '../../../base/errors.ts';
 import { isRecord } from '../../patch-facts.ts';
 import { plainDocuments } from '../plain-yaml.ts';
 
 /**
- * A block scalar that ends with the text, without a line break, has none in its value (YAML 1.2 §8.1.1.2); said explicitly, since more
- * text may follow.
+ * A block scalar at the end of a text without a final newline has no trailing newline (YAML 1.2 §8.1.1.2). Adds `-` to keep that true when
+ * more text follows.
  */
 export function closedBlock(text: string): string {
   if (text === '' || text.endsWith('\n')) return text;
@@ -23,7 +23,7 @@ export function closedBlock(text: string): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Undefined for what a variable left unreadable. */
+/** Returns undefined if an unsubstituted variable makes the YAML invalid. */
 export function firstDocument(text: string | undefined): unknown {
   if (text === undefined) return undefined;
   try {
@@ -34,7 +34,7 @@ export function firstDocument(text: string | undefined): unknown {
   }
 }
 
-/** `nodes[0].patches[1]` */
+/** Returns the value at a path such as `nodes[0].patches[1]`. */
 export function partAt(root: unknown, place: string): unknown {
   let part = root;
   for (const step of place.split(/[.[\]]+/).filter((text) => text !== ''))

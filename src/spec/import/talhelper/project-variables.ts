@@ -11,16 +11,16 @@ const ENV_FILES = ['talenv.yaml', 'talenv.sops.yaml', 'talenv.yml', 'talenv.sops
 export class ProjectVariables {
   readonly #notes: ImportNote[];
   readonly #values = new Map<string, string>();
-  /** With the encrypted file of each. */
+  /** Maps each secret variable to its encrypted file. */
   readonly #secret = new Map<string, string>();
-  /** Of the process' environment: they are in no file, and must not get into one. */
+  /** Variables from the process environment, which must never be written to a file. */
   readonly #ofEnvironment = new Set<string>();
   readonly #used = new Set<string>();
-  /** Of encrypted patches. */
+  /** Variables created for the values in encrypted patches. */
   readonly #ofPatches = new Map<string, SecretVariable>();
-  /** With the place that wanted them. */
+  /** Maps each unset variable to the location that uses it. */
   readonly #missing = new Map<string, string>();
-  /** Files that no key here opens. */
+  /** Files that cannot be decrypted with the available keys. */
   readonly #locked: string[] = [];
 
   private constructor(notes: ImportNote[]) {
@@ -47,7 +47,7 @@ export class ProjectVariables {
     return variables;
   }
 
-  /** The text with them put in. */
+  /** Substitutes the variables in a text. */
   filled(text: string, place: string): string {
     const result = substitute(text, this.#values);
     for (const name of result.missing) this.#missing.set(name, place);
@@ -56,7 +56,7 @@ export class ProjectVariables {
     return result.text;
   }
 
-  /** The text with the values that a file may show; the other variables stay `${NAME}`. Undefined when there are no others. */
+  /** Substitutes only non-secret variables, leaving the others as `${NAME}`. Returns undefined if the text has no others. */
   referring(text: string): string | undefined {
     const isOpen = (name: string): boolean =>
       this.#values.has(name) && !this.#secret.has(name) && !this.#ofEnvironment.has(name);
@@ -68,7 +68,7 @@ export class ProjectVariables {
     return this.#values;
   }
 
-  /** Of files that anybody can read: a name for what turns out to be a secret. */
+  /** Variables from plaintext files. Their names are reused if a value turns out to be a secret. */
   open(): readonly SecretVariable[] {
     return [...this.#values].flatMap(([name, value]) =>
       this.#secret.has(name) || this.#ofEnvironment.has(name) ? [] : [{ name, value }],
@@ -84,15 +84,15 @@ export class ProjectVariables {
     const ofEnvironment = [...this.#ofEnvironment]
       .filter((name) => this.#used.has(name) && !this.#secret.has(name))
       .map((name) => ({ name, value: this.#values.get(name) ?? '' }));
-    // talhelper would have asked for these: they are set when it runs.
+    // talhelper requires these variables, so they must be set in the environment when it runs.
     const unset = [...this.#missing.keys()].filter((name) => !this.#secret.has(name)).map((name) => ({ name }));
     return [...ofFiles, ...ofEnvironment, ...unset, ...this.#ofPatches.values()];
   }
 
-  /** The patch with references to what is encrypted in its file; undefined where there can be none. */
+  /** Returns the patch with its encrypted values replaced by references, or undefined if that is impossible. */
   referringToFile(file: string, { text, encrypted = '' }: ProjectFile): string | undefined {
     const known = [...this.#ofPatches.values()].filter((variable) => variable.file === file);
-    // A file that several nodes name has one variable for each of its values.
+    // Reuse a file's variables if several nodes refer to the same file.
     const isTaken = (name: string): boolean =>
       this.#values.has(name) || (this.#ofPatches.has(name) && !known.some((variable) => variable.name === name));
     const patch = referringPatch({ file, text, encrypted }, isTaken);
@@ -100,7 +100,7 @@ export class ProjectVariables {
     return patch?.text;
   }
 
-  /** All variables without a value at once; undefined when there are none. */
+  /** One error that lists all unset variables, or undefined if there are none. */
   unfilled(): IchorError | undefined {
     if (this.#missing.size === 0) return undefined;
     const names = [...this.#missing].map(([name, place]) => `${name} (${place})`).join(', ');
@@ -120,7 +120,7 @@ export class ProjectVariables {
           kind: 'check',
           place,
           what: `\${${name}}`,
-          reason: 'it has no value here: where a patch names it, the environment must have it when Ichor runs',
+          reason: 'the variable is not set; if a patch uses it, set it in the environment when Ichor runs',
         });
   }
 
@@ -130,7 +130,7 @@ export class ProjectVariables {
       place,
       what,
       reason:
-        'it comes from an encrypted file, a reference cannot name its place there, and it would be written to the cluster file in the clear',
+        'it comes from an encrypted file and cannot be referenced, so it would be written to the cluster file in the clear',
     };
     if (!this.#notes.some((other) => other.place === place && other.what === what)) this.#notes.push(note);
   }
@@ -141,7 +141,7 @@ export class ProjectVariables {
       kind: 'check',
       place: file,
       what: 'its variables',
-      reason: 'it is encrypted and no key here opens it: those that are used came from the environment',
+      reason: 'it is encrypted and no key here opens it: the variables in use were taken from the environment',
     });
   }
 }

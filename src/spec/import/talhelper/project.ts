@@ -1,6 +1,6 @@
 /**
- * A talhelper project as talhelper itself reads it: variables put in, files looked up, each node with what its group says for it
- * (`pkg/config/loader.go`, `nodeconfigs.go`). What talhelper would ignore or refuse is noted.
+ * Reads a project as talhelper does: substitutes variables, resolves files, and merges group settings into nodes (`pkg/config/loader.go`,
+ * `nodeconfigs.go`). Anything that talhelper would ignore or reject is reported.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { kubernetesRange } from '../../../catalog/versions.ts';
@@ -21,24 +21,27 @@ import { withoutComments } from './substitute.ts';
 
 export interface ProjectFile {
   readonly text: string;
-  /** It was decrypted: its values must not be written out unnoticed. */
+  /** True if the file is encrypted, so its values must not be written out without a warning. */
   readonly isSecret: boolean;
   /** The encrypted text. */
   readonly encrypted?: string;
-  /** It is encrypted, and no key here opens it: `text` is the ciphertext, in which names can be read and values cannot. */
+  /** Set if the file cannot be decrypted. `text` is then the encrypted content, in which only keys are readable. */
   readonly lockedBy?: string;
 }
 
 export interface ProjectSource {
   /** The name of `talconfig.yaml`, for messages. */
   readonly file: string;
-  /** The text of a file beside it, decrypted; undefined when there is none. Only of files with variables it may come locked. */
+  /**
+   * Reads and decrypts a project file. Returns undefined if it is missing. With `mayBeLocked`, a file that cannot be decrypted is returned
+   * encrypted.
+   */
   readonly read: (path: string, mayBeLocked?: boolean) => Promise<ProjectFile | undefined>;
   /** Whether there is such a file, without opening it. */
   readonly has: (path: string) => Promise<boolean>;
   /** The process' environment, which talhelper reads too; `talenv` files win. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Files with variables, and candidates for the secrets of which the last one there counts; default: talhelper's own names. */
+  /** The variable files, and the candidate secrets files (the last existing one wins). Both default to talhelper's names. */
   readonly envFiles?: readonly string[];
   readonly secretFiles?: readonly string[];
 }
@@ -48,7 +51,7 @@ export interface ProjectNode {
   readonly hostname: string;
   readonly addresses: readonly string[];
   readonly isControlPlane: boolean;
-  /** The node's own keys over those of its group. */
+  /** The group's keys, overridden by the node's own. */
   readonly values: PlainMap;
   readonly groupPatches: readonly PatchSource[];
   readonly patches: readonly PatchSource[];
@@ -66,11 +69,11 @@ export interface Project {
   readonly secrets: string | undefined;
   readonly hasEncryptedSecrets: boolean;
   readonly notes: readonly ImportNote[];
-  /** Variables without a value stay as `${NAME}`. When the result is no valid cluster file, this is the reason. */
+  /** The error about unset variables, reported if leaving them as `${NAME}` makes the cluster file invalid. */
   readonly unfilled: IchorError | undefined;
-  /** Paths as talconfig.yaml names them. */
+  /** The project's variables, with file paths as written in talconfig.yaml. */
   readonly variables: KnownVariables;
-  /** Those of talconfig.yaml. */
+  /** The comments in talconfig.yaml. */
   readonly comments: readonly FileComment[];
 }
 
@@ -218,12 +221,12 @@ class ProjectReading {
         place: last,
         what: 'its variables',
         reason:
-          'Ichor takes them from the environment, as talhelper does; those of an encrypted talenv file by `sops exec-env talenv.sops.yaml "ichor plan"`',
+          'Ichor takes them from the environment, as talhelper does; with an encrypted talenv file, run `sops exec-env talenv.sops.yaml "ichor plan"`',
       });
     return last;
   }
 
-  /** The map as talhelper reads it, with a note of each key that it passes over. */
+  /** Returns the map as talhelper reads it, and reports each key that talhelper ignores. */
   known(map: PlainMap, place: string, keys: readonly string[]): PlainMap {
     const foreign = foreignFields(map);
     for (const path of [...Object.keys(map).flatMap((key) => (keys.includes(key) ? [] : [[key]])), ...foreign]) {
@@ -247,13 +250,13 @@ class ProjectReading {
       place: `${this.#source.file}: kubernetesVersion`,
       what: version,
       reason:
-        'talhelper 3 refuses a file without it; this is what Talos itself takes: write the version that the cluster runs',
+        'talhelper 3 refuses a file without it; this is the default of Talos: write the version that the cluster runs',
     });
     return version;
   }
 }
 
-/** Go's zero values: a node that says nothing takes what its group says. */
+/** True for Go zero values, for which a node inherits its group's value. */
 function isZero(value: unknown): boolean {
   return value === null || value === undefined || value === '' || value === false || value === 0;
 }

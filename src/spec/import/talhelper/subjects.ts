@@ -1,4 +1,4 @@
-/** Where in the cluster file that is which a comment of talconfig.yaml is about. */
+/** Maps each comment in talconfig.yaml to the matching path in the cluster file. */
 import type { PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import { linesOf, type FileComment } from './comments.ts';
@@ -41,7 +41,7 @@ const NODE_PLACES: Readonly<Record<string, KeyPath>> = {
 
 const GROUPS = { controlPlane: 'controlplane', worker: 'worker' } as const;
 
-/** About the cluster, and about its groups as a whole. */
+/** The comments on the cluster and on whole groups. */
 export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] {
   return comments.flatMap((comment) => {
     const [head = '', ...rest] = comment.path;
@@ -56,7 +56,7 @@ export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] 
   });
 }
 
-/** About the node, and about what its group or the cluster says for it. `values` are those of the node in the cluster file. */
+/** The comments on a node and on the settings it inherits. `values` are the node's values in the cluster file. */
 export function nodeRemarks({ comments }: Project, node: ProjectNode, values: PlainMap): readonly Remark[] {
   const group = node.isControlPlane ? 'controlPlane' : 'worker';
   const own = `nodes[${node.index}]`;
@@ -86,7 +86,7 @@ function placeInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
   return ['image', 'extensions', ...(item === undefined ? [] : [item.replace(/^siderolabs\//, '')])];
 }
 
-/** A link that needs no entry of its own is described by its name or its MAC. */
+/** If the link has no `links` entry, the comment goes on `link`, `mac` or `address`. */
 function placeOfLink([name, ...rest]: KeyPath, values: PlainMap): KeyPath {
   const key = ['links', 'link', 'mac', 'address'].find((word) => values[word] !== undefined) ?? 'address';
   return key === 'links' && name !== undefined ? [key, name, ...rest] : [key];

@@ -8,7 +8,7 @@ import { describeYamlError } from '../../../base/yaml-mistakes.ts';
 
 export type Variables = ReadonlyMap<string, string>;
 
-/** Where the variables that a text uses come from, so that a value of an encrypted file is not written out unnoticed. */
+/** The result of a substitution. The used variables are tracked so that encrypted values are never written out unnoticed. */
 export interface Substituted {
   readonly text: string;
   readonly used: ReadonlySet<string>;
@@ -16,8 +16,8 @@ export interface Substituted {
 }
 
 /**
- * `NAME: value` and `NAME=value` lines, as talhelper reads its env files: not as YAML. Quotes are taken off, comments and `---` skipped, and
- * a value may refer to variables above it. What follows `sops:` is SOPS' own.
+ * Parses `NAME: value` and `NAME=value` lines as talhelper does, not as YAML. Quotes are stripped, comments and `---` are skipped, and a value
+ * may refer to earlier variables. Parsing stops at the `sops:` block.
  */
 export function parseVariables(text: string): Variables {
   const variables = new Map<string, string>();
@@ -46,7 +46,7 @@ function referred(value: string, above: Variables): string {
   );
 }
 
-/** The same YAML without its comments, in which a `$` would count as a variable. Scalars keep their way of being written. */
+/** Strips comments, because a `$` in them would be read as a variable. Scalars keep their style. */
 export function withoutComments(text: string, file: string): string {
   const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
   if ('empty' in documents) return '';

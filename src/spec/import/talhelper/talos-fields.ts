@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<string, string>> = {
   cniConfig: 'v1alpha1.CNIConfig',
 };
 
-/** Where in the map there are such keys: `networkInterfaces`, 0, `routes`, 0, `interface`. */
+/** The paths of keys that Talos' types lack, such as `['networkInterfaces', 0, 'routes', 0, 'interface']`. */
 export function foreignFields(map: PlainMap): readonly Path[] {
   return Object.entries(TYPES).flatMap(([key, type]) => {
     const value = map[key];

@@ -1,4 +1,4 @@
-/** `volumes` and `userVolumes` of talhelper as the cluster file's `volumes`, where it has a word for every part of them. */
+/** Converts talhelper's `volumes` and `userVolumes` to the cluster file's `volumes`, if all their settings are supported. */
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import { isRelativeSize, parseSize } from '../../size.ts';
 import { asText, recordList } from '../plain-yaml.ts';
@@ -8,7 +8,7 @@ import { volumeDocuments } from './made.ts';
 
 export interface VolumesDraft {
   readonly volumes: PlainMap;
-  /** Documents of those that need more words. */
+  /** Documents for the volumes that the cluster file's keys cannot express. */
   readonly documents: readonly PlainMap[];
 }
 
@@ -28,7 +28,7 @@ export function volumesDraft(values: PlainMap): VolumesDraft {
   return { volumes, documents };
 }
 
-/** Undefined when a part of it has no word. */
+/** Returns undefined if any setting has no cluster file key. */
 function nativeVolume(volume: PlainMap, isSystem: boolean): PlainMap | undefined {
   const { name, provisioning, filesystem, encryption, ...rest } = volume;
   const settings = isRecord(provisioning) ? provisioning : {};
@@ -40,7 +40,7 @@ function nativeVolume(volume: PlainMap, isSystem: boolean): PlainMap | undefined
     Object.keys(rest).length === 0 &&
     Object.keys(others).length === 0 &&
     (isSystem || match !== undefined) &&
-    // A passphrase can only be a reference in a patch.
+    // Only a patch can refer to a passphrase as a secret.
     !JSON.stringify(encryption ?? null).includes('"passphrase"') &&
     isSize(minSize) &&
     (isSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')) &&
@@ -69,7 +69,7 @@ const UNITS = [
   ['MB', 10n ** 6n],
 ] as const;
 
-/** Written as rendering would write it again: in the largest unit that divides it. */
+/** True if rendering would write the size the same way: in the largest unit that divides it. */
 function isSize(written: unknown): boolean {
   if (written === undefined) return true;
   const bytes = parseSize(asText(written) ?? '');

@@ -1,10 +1,10 @@
-/** Takes the installer out of a patch: the file says it under `image:`, where a new Talos version changes it too. */
+/** Removes the installer from a patch. The cluster file derives it from `image:`, so that it follows the Talos version. */
 import { isMap, parseAllDocuments } from 'yaml';
 import { scalarsAsWritten } from '../../../base/yaml-text.ts';
 import type { DraftPatch } from '../draft.ts';
 import { isTemplate } from './made.ts';
 
-/** Undefined when nothing else was in the patch. JSON patches stay as they are; planning goes by them. */
+/** Returns undefined if the patch set nothing else. JSON patches are left unchanged, and planning uses their installer. */
 export function withoutInstaller(patch: DraftPatch): DraftPatch | undefined {
   if (!/install/.test(patch.text) || !/image/.test(patch.text) || isTemplate(patch.text)) return patch;
   const documents = parseAllDocuments(patch.text, { prettyErrors: false, customTags: scalarsAsWritten });

@@ -31,11 +31,11 @@ import { versionsOf } from '../config-words.ts';
 
 export interface TopfSource {
   readonly project: TopfProject;
-  /** topf.yaml as it is on the disk, where it is encrypted. */
+  /** The encrypted content of topf.yaml, if the file is encrypted. */
   readonly encrypted: unknown;
-  /** By folder, in the order of application. */
+  /** Patch files by folder, in the order they are applied. */
   readonly patches: ReadonlyMap<string, readonly TopfFile[]>;
-  /** By the `@file` that names them. */
+  /** Schematic files by their `@file` reference. */
   readonly schematics: ReadonlyMap<string, TopfFile>;
   readonly bundle: SecretsBundle;
   readonly env: TemplateInput['env'];
@@ -118,7 +118,7 @@ function templateInput(
   { node: host, address: ip, role, data, talos, kubernetes, schematic }: Inputs,
 ): TemplateInput {
   const { project, env } = source;
-  // Made-up data must not take the names of real variables.
+  // Use a copy for probe data, so that it does not take the names of real variables.
   const secrets = data === node.data ? source.secrets : source.secrets.copy();
   const common = secrets.split(project.data, recordOf(source.encrypted)['data'], []);
   const own = secrets.split(data, recordOf(encrypted)['data'], [node.host]);
@@ -157,7 +157,7 @@ interface Generation {
   readonly patches: readonly EvaluatedPatch[];
 }
 
-/** Talos' generator without any option, the installer, then each document of each patch by itself. */
+/** Generates a default Talos config, sets the installer, and then applies each patch document separately. */
 function generated(
   { project, bundle }: TopfSource,
   node: TopfNode,
@@ -193,7 +193,7 @@ function generated(
   return documents;
 }
 
-/** What differs from machine to machine; a new node says it by these keys. */
+/** Machine-specific settings, which a new node should set with these keys. */
 const OWN_KEYS: readonly Key[] = ['links', 'hostname', 'install'];
 
 function keptOf(

@@ -12,17 +12,17 @@ import { isOfKey, type Key } from '../settings.ts';
 import type { TopfSecrets } from './secrets.ts';
 
 export interface TopfFile {
-  /** Below the project's folder, for messages. */
+  /** The path relative to the project folder, for messages. */
   readonly name: string;
-  /** As the cluster file names it. */
+  /** The path to write in the cluster file. */
   readonly path: string;
-  /** Decrypted. */
+  /** The decrypted content. */
   readonly text: string;
   readonly encrypted?: string;
 }
 
 export interface TemplateInput {
-  /** With the values of secrets, and with markers in their place. */
+  /** The template data with real secrets (`open`) and with markers instead (`marked`). */
   readonly data: { readonly open: unknown; readonly marked: unknown };
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly secrets: TopfSecrets;
@@ -30,12 +30,12 @@ export interface TemplateInput {
 
 export interface EvaluatedPatch {
   readonly file: TopfFile;
-  /** Each is a patch of its own. */
+  /** Each document is applied as a separate patch. */
   readonly documents: readonly unknown[];
-  /** With `${NAME}` for its secrets. Undefined where they decide its shape: they are then found by their values. */
+  /** The text with secrets as `${NAME}`. Undefined if secrets affect its structure; they are then found by value. */
   readonly referring: string | undefined;
   readonly open: string;
-  /** Those of the template itself, which are not in its output. */
+  /** The template's own comments, which are not in its output. */
   readonly comments: readonly string[];
 }
 
@@ -68,7 +68,7 @@ export function evaluatedPatch(file: TopfFile, input: TemplateInput): EvaluatedP
       referring: input.secrets.referring(open, runTopfTemplate(file, input, 'marked').text),
     };
   } catch (reason) {
-    // The template has checked the form of a secret.
+    // The template validates a secret's format, and rejected the marker.
     if (reason instanceof IchorError) return { file, documents, open, comments, referring: undefined };
     throw reason;
   }
@@ -83,12 +83,12 @@ function documentsIn(text: string, { name }: TopfFile): readonly unknown[] {
       ? new IchorError('invalid-input', `${name} is not YAML: ${reason.message}`)
       : reason;
   }
-  throw new IchorError('invalid-input', `${name} is no strategic merge patch, and topf takes no other`);
+  throw new IchorError('invalid-input', `${name} is not a strategic merge patch, the only kind that topf accepts`);
 }
 
 /**
- * A file is named where the cluster file can take it as it is; else its text goes there, with its comments. `keys` of the cluster file take
- * over what templates say of them. Undefined when nothing is left.
+ * References the patch file if it is usable unchanged, and otherwise inlines its text and comments. Template settings covered by `keys` are
+ * removed. Returns undefined if nothing is left.
  */
 export function keptPatch(
   { file, referring, open, documents, comments }: EvaluatedPatch,
@@ -114,7 +114,7 @@ export function keptPatch(
   };
 }
 
-/** It would pin the version of Talos. */
+/** An installer in a patch would pin the Talos version. */
 function isInstaller(document: string, path: readonly string[]): boolean {
   return (
     (document === 'v1alpha1' ? 'machine.install.image' : document === 'UnattendedInstallConfig' && 'installer') ===
@@ -122,7 +122,7 @@ function isInstaller(document: string, path: readonly string[]): boolean {
   );
 }
 
-/** The same text when it has none of them. */
+/** Removes the settings for which `goes` is true. Returns the text unchanged if there are none. */
 export function withoutSettings(text: string, goes: (document: string, path: readonly string[]) => boolean): string {
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;

@@ -1,4 +1,4 @@
-/** `topf.yaml`, as topf reads it. Keys that topf passes over are reported. */
+/** Parses `topf.yaml` as topf does, and reports unknown keys. */
 import * as z from 'zod';
 import { IchorError } from '../../../base/errors.ts';
 import { tagOf, tryParseVersion } from '../../../catalog/version.ts';
@@ -62,7 +62,7 @@ export function parseTopf(written: string, file: string): TopfProject {
   return result.data;
 }
 
-/** A key without a value is one that is not set. In `data` it stays: a template may ask for it. */
+/** Treats null as unset, except in `data`, where a template may look the key up. */
 function withoutNulls(value: unknown): unknown {
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).filter(([, inner]) => inner !== null);
@@ -102,7 +102,7 @@ export function foldersOf({ role, classes, host }: TopfNode): readonly string[] 
   return ['all', role, ...classes.map((name) => `class/${name}`), `node/${host}`];
 }
 
-/** `schematic`: the id, once a file was read for it. */
+/** `schematic` is the resolved id, not an `@file` reference. */
 export function installerOf(
   read: TopfProject,
   one: TopfNode,
@@ -113,7 +113,7 @@ export function installerOf(
   return `${repository}/${schematic}:${tagOf(one.talosVersion ?? talos)}`;
 }
 
-/** What a template sees. The node is taken to run what the file says; offline, topf leaves `RuntimeData` empty. */
+/** The data passed to a template. `RuntimeData` assumes that the node runs what the file says, whereas topf leaves it empty offline. */
 export function templateData(
   read: TopfProject,
   one: TopfNode,

@@ -1,6 +1,6 @@
 /**
- * The secrets of a topf project on their way into references: encrypted values, `ref+…` of vals, and `env`. A template is run a second time
- * with markers in their place; every scalar that then differs holds a secret, whatever the template has done to it.
+ * Converts a topf project's secrets (encrypted values, vals `ref+…`, `env`) to references. Each template is run again with markers instead of
+ * secrets. Any scalar that differs contains a secret, however the template transformed it.
  */
 import { isScalar, parseAllDocuments, visit, type Document, type Scalar } from 'yaml';
 import { scalarsAsWritten } from '../../../base/yaml-text.ts';
@@ -10,11 +10,11 @@ import type { SecretVariable } from '../secret-variables.ts';
 const VALS = /^ref\+[a-z0-9]+:\/\//;
 
 export class TopfSecrets {
-  /** By marker. */
+  /** Variables by marker. */
   readonly #known = new Map<string, SecretVariable>();
   readonly #file: string | undefined;
 
-  /** `file`: the encrypted file that gets the values; without one they are the environment's. */
+  /** `file` is the encrypted file that will store the values. Without it, they come from the environment. */
   constructor(file: string | undefined) {
     this.#file = file;
   }
@@ -30,7 +30,10 @@ export class TopfSecrets {
     return [...this.#known.values()];
   }
 
-  /** `value` twice: for the config that is compared, and with a marker for each secret. `encrypted` is the same value as its file has it. */
+  /**
+   * Returns two copies of `value`: one with real secrets for the config comparison, and one with markers. `encrypted` is the value as stored
+   * in the file.
+   */
   split(
     value: unknown,
     encrypted: unknown,
@@ -52,7 +55,7 @@ export class TopfSecrets {
     return this.#sides(this.#variableFor(value, words));
   }
 
-  /** For the function `env`. */
+  /** Implements the template function `env`. */
   environment(name: string, value: string | undefined): { readonly open: string; readonly marked: string } {
     const known = this.variables().find((one) => one.reference?.['env'] === name);
     return this.#sides(
@@ -61,7 +64,7 @@ export class TopfSecrets {
     );
   }
 
-  /** The patch with `${NAME}` in each scalar that `marked` has otherwise; undefined when the two are not of one shape. */
+  /** Puts `${NAME}` in each scalar that differs between `open` and `marked`. Returns undefined if their structures differ. */
   referring(open: string, marked: string): string | undefined {
     if (open === marked) return open;
     const [documents, others] = [documentsOf(open), documentsOf(marked)];
@@ -78,7 +81,7 @@ export class TopfSecrets {
     return textOf(documents);
   }
 
-  /** For a patch that is no template: as it is compared, and with `${NAME}` for each value that is encrypted or that vals fetches. */
+  /** Returns two forms of a non-template patch: one for comparison, and one with `${NAME}` for each encrypted or vals value. */
   ofFile(text: string, encrypted: string | undefined): { readonly open: string; readonly referring: string } {
     if (encrypted === undefined && !text.includes('ref+')) return { open: text, referring: text };
     const [open, referring] = [documentsOf(text), documentsOf(text)];
@@ -88,7 +91,7 @@ export class TopfSecrets {
     const twins = scalarsOf(open);
     for (const [index, { scalar, keys, isKey }] of scalarsOf(referring).entries()) {
       const { value } = scalar;
-      // No number and no name of a document is a secret, and a reference would hide what the patch is about.
+      // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (isKey || typeof value !== 'string' || (keys.length === 1 && /^(apiVersion|kind|name)$/.test(keys.join())))
         continue;
       if (!VALS.test(value) && inTheClear.has(JSON.stringify([keys, value]))) continue;
@@ -123,7 +126,7 @@ export class TopfSecrets {
     return { open: variable.value ?? standIn(variable.name), marked: marker };
   }
 
-  /** `data.registry.token` → `TOKEN`; with more of the path where that is taken. */
+  /** Names a variable after the last key (`data.registry.token` → `TOKEN`), adding parent keys if that name is taken. */
   #freeName(keys: readonly string[]): string {
     const words = keys.map((key) =>
       key
@@ -140,7 +143,7 @@ export class TopfSecrets {
   }
 }
 
-/** What a config has in place of a secret whose value the import does not know. `${NAME}` could not stand everywhere in a template. */
+/** A placeholder for a secret whose value is unknown. `${NAME}` would not be valid everywhere in a template. */
 export function standIn(name: string): string {
   return `unknown${name.replaceAll('_', '')}value`;
 }
@@ -160,7 +163,7 @@ function textOf(documents: readonly Document[]): string {
 
 interface FoundScalar {
   readonly scalar: Scalar;
-  /** The keys above it. */
+  /** The scalar's key path. */
   readonly keys: readonly string[];
   readonly isKey: boolean;
 }
@@ -177,7 +180,7 @@ function scalarsOf(documents: readonly Document[]): readonly FoundScalar[] {
   return found;
 }
 
-/** A text stays in quotes, so that a secret of digits is no number. */
+/** Quotes strings, so that an all-digit secret is not read as a number. */
 function put(scalar: Scalar | undefined, value: string): void {
   if (scalar === undefined) return;
   if (typeof scalar.value === 'string' && scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';

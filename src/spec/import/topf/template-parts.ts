@@ -1,6 +1,6 @@
 /**
- * Keeps what a template computes. The template is run again with other inputs. An input that it only prints becomes a placeholder, and
- * settings that depend on the node or its role are separated from those that every node gets.
+ * Preserves a template's logic by rerunning it with different inputs. An input that is only printed becomes a placeholder. Settings that
+ * depend on the node or role are split from those common to all nodes.
  */
 import { parseAllDocuments, visit } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
@@ -30,7 +30,7 @@ export type Scope = 'cluster' | 'role' | 'node';
 
 export interface TemplateParts {
   readonly parts: readonly { readonly scope: Scope; readonly text: string }[];
-  /** The keys of the cluster file that the template follows, and its parts do not. */
+  /** Cluster file keys that the template depended on, but that no longer affect the imported parts. */
   readonly frozen: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export function templateParts(
         names.map((name) => [textOf(inputs, name), put(name)]),
       );
     } catch (reason) {
-      // The template refuses this input, which says nothing about a single setting.
+      // The template rejects this input, so the probe gives no information.
       if (reason instanceof IchorError) return undefined;
       throw reason;
     }
@@ -133,7 +133,7 @@ function replaced(text: string, pairs: readonly (readonly [string, string])[]): 
 
 type Documents = readonly unknown[];
 
-/** A list stays whole, and so does a document with a name: half of one is not valid. */
+/** Splits a patch by scope. Lists and named documents are never split, because a fragment would be invalid. */
 function byScope(
   text: string,
   others: Readonly<Record<'node' | 'role', readonly Documents[]>>,
