@@ -21,14 +21,14 @@ import { createPowerDevices } from './power/devices.ts';
 import { openPowerServer } from './transports/power-server.ts';
 import type { NodeSpec } from '../spec/model.ts';
 
-/** There may be several boot servers on this computer. */
+/** Whether the address belongs to this computer, which may run boot servers on several addresses. */
 function isOwn(host: string): boolean {
   return Object.values(networkInterfaces()).some((list = []) => list.some(({ address }) => address === host));
 }
 
 export interface RunSimulatorOptions {
   readonly machines: readonly MachineDefinition[];
-  /** How many times faster than the wall clock the world lives. */
+  /** How many times faster than the wall clock the simulation runs. */
   readonly speed: number;
   readonly seed?: string;
   readonly worldFile?: string;
@@ -39,20 +39,20 @@ export interface RunSimulatorOptions {
   readonly bindRealAddresses?: boolean;
   /** False: machines stay off until `simulation.power`. */
   readonly powerOn?: boolean;
-  /** Nodes whose BMCs and plugs are simulated, each wired to the machine of its name. */
+  /** Nodes whose BMCs and plugs are simulated, each wired to the machine with the same name. */
   readonly wiring?: readonly NodeSpec[];
   /** These machines stay off. */
   readonly off?: readonly string[];
-  /** By default one that waits for what is done in its time, here and in processes that use the world file. */
+  /** Defaults to a clock that pauses while this process, or any process using the world file, is busy. */
   readonly clock?: Clock;
-  /** Proxmox clusters beside the machines; what is made there becomes a machine of the simulation. */
+  /** Simulated Proxmox clusters. VMs created there become machines of the simulation. */
   readonly proxmox?: readonly ProxmoxDefinition[];
-  /** Image Factories beside the machines, which then pull only what was submitted there; absent: every image is there. */
+  /** Simulated Image Factories, which serve only submitted schematics. If absent, every image exists. */
   readonly factories?: SimFactories;
   readonly onProblem?: (message: string) => void;
-  /** Told of what machines that fetch their config print about it. */
+  /** Receives the machines' console lines about network boots and config downloads. */
   readonly onConsole?: (machine: string, line: string) => void;
-  /** IPv4 address of the interface through which machines ask for their boot server; absent: they do not ask. */
+  /** The IPv4 address of the interface that machines use for network boot. If absent, they send no boot requests. */
   readonly netboot?: string;
 }
 
@@ -141,7 +141,7 @@ async function openServices(options: RunSimulatorOptions, simulation: Simulation
 
 interface SimulatedTime {
   readonly clock: Clock;
-  /** Where other processes follow it. */
+  /** The socket on which other processes follow this clock. */
   readonly socket?: SocketAddress;
   close(): void;
 }
@@ -161,7 +161,7 @@ async function startTime({ clock, speed, worldFile }: RunSimulatorOptions): Prom
   };
 }
 
-/** Nothing on the network is touched. */
+/** Loopback hosts are always allowed, since such requests never leave this computer. */
 function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '[::1]' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }

@@ -7,7 +7,7 @@ import { createMemo } from '../base/once.ts';
 
 export type Seed = string;
 
-/** Each answer about Nodes and pods needs the same ids again. */
+/** Memoized, since every response about Nodes and pods needs the same ids. */
 const drawn = createMemo<string>(16_384);
 
 export function seededBytes(seed: Seed, purpose: string, length: number): Uint8Array {

@@ -44,6 +44,6 @@ export async function awaitBoot(simulation: Simulation, names: readonly string[]
   const deadline = monotonic(clock) + BOOT_PATIENCE_MS;
   const isBooting = (name: string): boolean => (simulation.view(name).run?.api.kind ?? 'down') === 'down';
   while (names.some(isBooting) && monotonic(clock) < deadline) await sleep(clock, POLL_MS, signal);
-  // Their sockets and the world file follow.
+  // Give the sockets and the world file time to catch up.
   await sleep(clock, 2 * POLL_MS, signal);
 }

@@ -1,6 +1,6 @@
 /**
- * The simulated world in time: holds the state, lets machines act, finishes their work when its time comes, and tells listeners.
- * The transports (in-process, sockets) call it; the state itself is only ever replaced by pure transitions.
+ * The simulation engine: it holds the state, runs transitions, completes due jobs and notifies listeners. The in-process and socket transports
+ * call it. The state is immutable and replaced by pure transitions.
  */
 import { IchorError } from '../base/errors.ts';
 import { createMemo } from '../base/once.ts';
@@ -32,23 +32,23 @@ export interface SimulationOptions {
   /** The same seed and the same calls give the same world. */
   readonly seed: string;
   readonly machines: readonly MachineDefinition[];
-  /** Goes on from the state of another simulation, at the clock's time: its machines, in place of new ones. */
+  /** Resumes from another simulation's state at the clock's current time. `machines` is then ignored. */
   readonly state?: World;
   readonly latencies?: Partial<Latencies>;
   readonly faults?: FaultScript;
   /** Content of images that no machine boots at first, by schematic id or by the name of the installer image. */
   readonly images?: World['images'];
-  /** Asked what else an image holds when it is pulled for the first time, by its reference. */
+  /** Looks up an image's content by reference when it is first pulled. */
   readonly imageSource?: ImageSource;
-  /** Asked whether an image can be pulled; absent: all can. */
+  /** Decides whether an image can be pulled. If absent, every image can. */
   readonly pull?: (reference: string) => PulledImage;
-  /** What EtcdSnapshot sends in place of the simulated data, in these pieces: for a database of real size. */
+  /** Chunks that EtcdSnapshot sends instead of the simulated data, to test with a database of realistic size. */
   readonly etcdSnapshot?: () => Iterable<Uint8Array>;
-  /** How configs are judged; by default the simulator's own checks. */
+  /** Validates configs. Defaults to the simulator's own checks. */
   readonly validator?: ConfigValidator;
 }
 
-/** Undefined: nothing is known beyond what the name says. */
+/** Resolves to undefined if nothing is known about the image beyond its name. */
 export type ImageSource = (reference: string) => Promise<ImageContent | undefined>;
 
 export interface Simulation {
@@ -59,26 +59,26 @@ export interface Simulation {
   readonly imageSource: ImageSource;
   readonly etcdSnapshot: SimulationOptions['etcdSnapshot'];
   pull(reference: string): PulledImage;
-  /** In the order in which they came. */
+  /** The machines' names, in the order they were added. */
   readonly names: readonly string[];
   world(): World;
   view(name: string): MachineView;
   views(): readonly MachineView[];
-  /** A machine that was not there before, switched off. */
+  /** Adds a new machine, powered off. */
   add(definition: MachineDefinition): void;
   power(name: string, state: 'on' | 'off'): void;
-  /** Takes effect at once: what happens to a machine, as opposed to what happens to its calls (`faults`). */
+  /** Applies a machine fault at once. Use `faults` for faults of individual calls. */
   fault(name: string, fault: MachineFault): void;
   /** Installs a CNI from outside, as an operator or a GitOps tool does where the config has none. */
   installCni(clusterName?: string): void;
-  /** One transition of one machine at this moment. */
+  /** Runs one transition on a machine at the current time. */
   act<T>(name: string, transition: (turn: Turn) => T): T;
-  /** Calls back after every change; returns the function that ends it. */
+  /** Calls the listener after every change. Returns the unsubscribe function. */
   onChange(listener: () => void): () => void;
-  /** Resolves at the next change, of this machine or its cluster if one is named, or when the signal aborts. */
+  /** Resolves at the next change or when the signal aborts. With `machine`, only changes to that machine or its cluster count. */
   nextChange(signal: AbortSignal, machine?: string): Promise<void>;
   inspect(): readonly MachineSummary[];
-  /** No timer of this world fires any more. */
+  /** Stops the simulation's timers. */
   close(): void;
 }
 
@@ -114,7 +114,7 @@ class SimulationCore {
   readonly #clock: Clock;
   readonly #latencies: Latencies;
   readonly #listeners = new Set<() => void>();
-  /** The last view of each machine: most of it stays as long as the machine and its cluster do. */
+  /** Each machine's last view, reused while the machine and its cluster are unchanged. */
   readonly #views = new Map<string, MachineView>();
   readonly #jobs = new JobQueue();
   readonly #read = rememberingReader();
@@ -194,7 +194,7 @@ class SimulationCore {
     this.#tell();
   }
 
-  /** Whole milliseconds; a clock that runs fast gives fractions. */
+  /** Rounds up to whole milliseconds, since a scaled clock returns fractions. */
   #now(): number {
     return Math.ceil(this.#clock.now());
   }
@@ -212,7 +212,7 @@ class SimulationCore {
     return { world: this.#world, name, now, latencies: this.#latencies, read: this.#read, pull: this.#pull };
   }
 
-  /** Runs a transition, then lets everyone whom it may concern look around until nothing changes any more. */
+  /** Runs a transition, then reconciles all affected machines until the state is stable. */
   #transit<T>(name: string, now: number, transition: (turn: Turn) => T): T {
     const turn = this.#turn(name, now);
     const value = transition(turn);
@@ -240,7 +240,7 @@ class SimulationCore {
     this.#world = world;
   }
 
-  /** Finishes what was due, each at its own time, in order. */
+  /** Completes all due jobs in order, each at its scheduled time. */
   #catchUp(now: number): void {
     for (;;) {
       const due = this.#jobs.next();
@@ -303,7 +303,7 @@ function sameName(): IchorError {
   return new IchorError('invalid-input', 'two simulated machines have the same name');
 }
 
-/** A machine and the cluster that its config names. State is only ever replaced: the same objects are the same state. */
+/** A machine and its cluster. State is immutable, so comparing by identity is enough. */
 interface MachineState {
   readonly machine: Machine | undefined;
   readonly cluster: ClusterState | undefined;
@@ -330,7 +330,7 @@ function rememberingVerdicts(validator: ConfigValidator): ConfigValidator {
     verdicts(`${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
 }
 
-/** Every boot of a machine reads its config anew. */
+/** Memoized, since every boot reads the machine's config again. */
 function rememberingReader(): (text: string) => ConfigFacts {
   const facts = createMemo<ConfigFacts>(KEPT);
   return (text) => facts(text, () => readConfig(text));

@@ -1,7 +1,4 @@
-/**
- * What differs between Talos 1.11, 1.12, 1.13 and 1.14 on the outside of a node, as named predicates: nothing else in the simulator
- * compares version numbers.
- */
+/** Named predicates for the observable differences between Talos 1.11, 1.12, 1.13 and 1.14. The simulator's version checks belong here. */
 import { IchorError } from '../base/errors.ts';
 import { isAtLeastMinor } from '../catalog/version.ts';
 
@@ -58,7 +55,7 @@ export function applyNeverReboots(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** After an apply that reboots, every other one is refused until the next boot; 1.11 takes it. */
+/** After an apply that reboots, further applies are refused until the next boot. 1.11 accepts them. */
 export function refusesApplyBeforeReboot(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12') && !applyNeverReboots(version);
 }
@@ -99,7 +96,7 @@ export function installIsOptional(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** Refusals on a worker have code Unimplemented; before, Bootstrap there is FailedPrecondition. */
+/** A worker refuses Bootstrap with Unimplemented. Older versions use FailedPrecondition. */
 export function workerRefusesBootstrapAsUnimplemented(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -113,7 +110,7 @@ export function maintenanceParseErrorIsInvalidArgument(version: TalosVersion): b
   return isAtLeastMinor(version.text, '1.13');
 }
 
-/** Copy of a missing path is an error of the call, not a text in the message. */
+/** Copying a missing path fails the call. Older versions report the error inside a message. */
 export function copyFailsAsCall(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
@@ -128,7 +125,7 @@ export function requiresClientRole(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** Empty namespace of Logs is InvalidArgument, before that Unknown. */
+/** Logs with an empty namespace fails with InvalidArgument. Older versions use Unknown. */
 export function emptyLogNamespaceIsInvalidArgument(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -166,7 +163,7 @@ export function hasApiDuringInstall(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
 
-/** From power of the process to the first answer in maintenance. */
+/** The time from process start until the maintenance API answers. */
 export function maintenanceStartMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 1_500 : 1_300;
 }
@@ -177,14 +174,14 @@ export function learnerPromotionMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 17_000 : 46_000;
 }
 
-/** Whether a document or resource that came with 1.`since` (and went with 1.`until`) exists. */
+/** Whether this version has something that was added in 1.`since` and removed in 1.`until`. */
 export function existsIn(version: TalosVersion, since: number, until?: number): boolean {
   return (
     isAtLeastMinor(version.text, `1.${since}`) && (until === undefined || !isAtLeastMinor(version.text, `1.${until}`))
   );
 }
 
-/** `preserve` in a call of MachineService.Upgrade skips the lock and the questions to etcd, as `force` does everywhere. */
+/** `preserve` in MachineService.Upgrade skips the etcd lock and health checks, as `force` does in all versions. */
 export function preserveSkipsEtcdChecks(version: TalosVersion): boolean {
   const since = version.minor === 12 ? 9 : version.minor === 13 ? 4 : 0;
   return isAtLeastMinor(version.text, '1.12') && version.patch >= since;
@@ -196,7 +193,7 @@ export function installerTakesHost(installer: TalosVersion, host: TalosVersion):
   return installer.major === host.major && ahead <= 2 && ahead >= -1;
 }
 
-/** A reset by label removes the partition itself, not only what is in it (siderolabs/talos pull request 12207, before 1.12.0). */
+/** A reset by label deletes the partition, not just its content (siderolabs/talos pull request 12207, before 1.12.0). */
 export function dropsWipedPartitions(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12');
 }

@@ -6,11 +6,11 @@ import type { Clock } from '../base/system.ts';
 import { Timers, type Timer } from './clock/timers.ts';
 
 export interface VirtualClock extends Clock {
-  /** Moves on by `ms`, firing what falls due in order. */
+  /** Advances by `ms`, firing due timers in order. */
   advance(ms: number): Promise<void>;
   /** Lets time pass until the promise settles, and returns its value. Throws when nothing is left that could settle it. */
   run<T>(promise: Promise<T>): Promise<T>;
-  /** Lets everything that is ready happen without time passing. */
+  /** Runs all ready work without advancing time. */
   settle(): Promise<void>;
   readonly pendingTimers: number;
 }
@@ -21,7 +21,7 @@ export interface VirtualClockOptions {
   readonly idleTurns?: number;
 }
 
-/** A day in the past that nothing depends on; certificates are made relative to it. */
+/** An arbitrary past date. Certificates are issued relative to it. */
 const DEFAULT_START = Date.UTC(2026, 0, 15, 12, 0, 0);
 
 export function createVirtualClock(options: VirtualClockOptions = {}): VirtualClock {
@@ -70,7 +70,7 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
           fire(timer);
           continue;
         }
-        // Work outside the clock (a key being made in another thread) may still be under way.
+        // Work outside the clock, such as key generation on another thread, may still be running.
         idleRounds += 1;
         if (idleRounds > 2_000) throw new Error('virtual clock: no timer is left and the promise is still pending');
         await new Promise((resolve) => setTimeout(resolve, 1));
@@ -80,7 +80,7 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
   };
 }
 
-/** Lets the event loop turn so often that everything which is ready has run. */
+/** Yields to the event loop enough times for all ready work to run. */
 async function idle(turns: number): Promise<void> {
   for (let turn = 0; turn < turns; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 }

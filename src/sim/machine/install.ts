@@ -1,4 +1,4 @@
-/** Installs Talos on a disk: chooses disk and image, and makes the new content of the disk. */
+/** Installs Talos: chooses the disk and image, and writes the disk's new content. */
 import type { BootImage } from '../definition.ts';
 import { hasApiDuringInstall, hasUnattendedInstall, installerTakesHost, parseTalosVersion } from '../versions.ts';
 import { seededUuid } from '../seeded.ts';
@@ -46,12 +46,12 @@ function beginInstallPhase(turn: Turn, options: SequenceOptions): void {
   setStage(turn, 'installing');
 }
 
-/** The key of META with the installer of a staged upgrade. */
+/** The META key that holds the installer image of a staged upgrade. */
 export const STAGED_KEY = '0x07';
 
 /**
- * The install sequence of an installed machine: it performs a staged upgrade, and pulls the installer again for that. False when it has
- * nothing to do. The request is used up also where the sequence is skipped, as it is with an UnattendedInstallConfig.
+ * On an installed machine, the install sequence pulls the installer again and performs a staged upgrade. Returns false if there is nothing to
+ * do. The request is consumed even if the sequence is skipped, as with an UnattendedInstallConfig.
  */
 export function startStagedUpgrade(turn: Turn): boolean {
   const { [STAGED_KEY]: reference, ...meta } = machineOf(turn).meta;
@@ -71,7 +71,7 @@ export function startStagedUpgrade(turn: Turn): boolean {
   return true;
 }
 
-/** The last line of an installer that cannot upgrade this machine. */
+/** The installer's error message if it cannot upgrade this machine. */
 export function whyUpgradeFails(turn: Turn, image: BootImage): string | undefined {
   const { version } = runOf(turn);
   return installerTakesHost(parseTalosVersion(image.talos), version)
@@ -91,7 +91,7 @@ export function writeBootEntry(turn: Turn, current: BootImage): void {
     });
 }
 
-/** Since 1.14 a controller installs beside the boot: as soon as a disk matches, and again after a failure. */
+/** Since 1.14 a controller installs in parallel with the boot. It starts once a disk matches, and retries after a failure. */
 export function reconcileInstall(turn: Turn): void {
   const wish = runOf(turn).config?.facts.install;
   if (wish === undefined || machineOf(turn).installation !== undefined || !isUnattended(turn, wish)) return;
@@ -121,7 +121,7 @@ function runInstaller(turn: Turn, wish: InstallWish, disk: string): void {
 /** Six attempts at an image that the registry does not have, with 0, 5, 15, 35 and 75 s between them (internal/pkg/containers/image, go-retry). */
 const NOT_FOUND_MS = 130_000;
 
-/** In containerd's words (recordings 07: ImagePull of an image that does not exist). */
+/** containerd's error text if the image is missing (recordings 07: ImagePull of an image that does not exist). */
 function whyNoImage(turn: Turn, { image }: Pick<InstallWish, 'image'>): string | undefined {
   const pulled = image === undefined ? undefined : turn.pull?.(image);
   return pulled?.kind === 'missing' ? pullError(image ?? '', pulled.why) : undefined;
@@ -131,7 +131,7 @@ export function pullError(reference: string, why: string): string {
   return `failed to pull image "${reference}": failed to resolve reference "${reference}": ${why}`;
 }
 
-/** The error of the installer or its pull while the machine has the fault. */
+/** Handles a failure of the installer or of its image pull. */
 export function installerFailed(turn: Turn): void {
   const wish = runOf(turn).config?.facts.install;
   if (wish !== undefined && isUnattended(turn, wish)) startJob(turn, 'install-again', CONTROLLER_RESTART_MS);
@@ -142,7 +142,7 @@ export function installerFailed(turn: Turn): void {
   }
 }
 
-/** A controller that fails is started again, with growing gaps. */
+/** The restart delay of a failed controller. Real Talos uses a growing backoff. */
 const CONTROLLER_RESTART_MS = 30_000;
 /** How long the API still answers after a sequence failed: seen on a 1.13.9. */
 const API_AFTER_FAILURE_MS = 4_000;
@@ -155,7 +155,7 @@ function failInstall(turn: Turn, reason: string): void {
   startJob(turn, 'panic-reboot', API_AFTER_FAILURE_MS + turn.latencies.panicReboot);
 }
 
-/** The installer is done: the disk boots from now on. The config and all declared volumes are made on it before the reboot. */
+/** Completes the install and makes the disk bootable. The config and all declared volumes are written before the reboot. */
 export function finishInstall(turn: Turn): void {
   const run = runOf(turn);
   const { install, upgrade } = run.sequence?.options ?? {};
@@ -184,7 +184,7 @@ function writeSystemDisk(turn: Turn, { disk, image }: { readonly disk: string; r
   settleVolumes(turn);
 }
 
-/** The installer writes a new partition table, for any old content, with and without `wipe` in the config. */
+/** The installer always writes a new partition table, regardless of the old content and of `wipe` in the config. */
 export function freshSystemDisk(turn: Turn, disk: string, image: BootImage): DiskContent {
   const definition = presentDisks(machineOf(turn)).find(({ name }) => name === disk);
   const encryptsState = runOf(turn).config?.facts.volumes.some(({ id, isEncrypted }) => id === 'STATE' && isEncrypted);
@@ -206,8 +206,8 @@ function pulledImage(turn: Turn, reference: string): BootImage {
 }
 
 /**
- * The content of an installer image. Image Factory's names have the schematic (`factory.talos.dev/metal-installer/<id>:<tag>`); the plain
- * one has none. An image whose tag is not a version boots the running version. `images` knows the content, by schematic or by name.
+ * Resolves an installer reference to its content, which `images` holds by schematic or name. Image Factory references contain the schematic
+ * (`factory.talos.dev/metal-installer/<id>:<tag>`). If the tag is not a version, the running version is assumed.
  */
 export function imageOf(reference: string, running: BootImage, images: World['images']): BootImage {
   const match = /^(?<name>[^@]+?)(?::(?<tag>[^/:@]+))?(?:@.*)?$/.exec(reference);

@@ -1,4 +1,4 @@
-/** The place of a machine in the cluster when its network cuts it off from the others, and when it comes back. */
+/** Updates a machine's cluster membership when its network isolates it, and when it reconnects. */
 import { memberOf, updateMember, votersOf } from '../cluster/etcd.ts';
 import { setApiServer } from '../cluster/kubernetes.ts';
 import { takesConnections } from './firewall.ts';
@@ -17,7 +17,7 @@ export function followNetwork(turn: Turn): void {
   else if (run.isolation !== undefined) rejoin(turn);
 }
 
-/** Addresses at which a neighbour's new connection to the port is taken. */
+/** The addresses that accept a neighbour's new connection to the port. */
 export function openAddresses(
   { config }: Pick<Run, 'config'>,
   { addresses }: EffectiveNetwork,
@@ -44,7 +44,7 @@ function isolate(turn: Turn, isolation: Isolation): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
   const member = memberOf(cluster.etcd, turn.name);
-  // The only member continues as before, and there is no other member to notice.
+  // A single-member cluster is unaffected by isolation.
   if (member !== undefined && votersOf(cluster.etcd).every(({ id }) => id === member.id)) return;
   const isKnown = Object.values(cluster.kubernetes.nodes).some(
     (node) => node.machine === turn.name && node.isKubeletUp,
@@ -54,7 +54,7 @@ function isolate(turn: Turn, isolation: Isolation): void {
     updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isUp: false }) });
 }
 
-/** The kubelet registers by itself. */
+/** Marks etcd and the API server as reachable again. The kubelet re-registers by itself. */
 function rejoin(turn: Turn): void {
   const { isolation: _, ...run } = runOf(turn);
   updateMachine(turn, { run });

@@ -1,4 +1,4 @@
-/** The effects when work on a machine is done: one entry per job name. */
+/** The action that runs when each of a machine's jobs completes. */
 import { claimShared } from '../cluster/kube-vip.ts';
 import { withoutKubelet } from '../cluster/kubernetes.ts';
 import { setHealth, setService } from './services.ts';
@@ -39,7 +39,7 @@ import { startProblem } from './start-problem.ts';
 import { isEphemeralReady, settleVolumes } from './volumes.ts';
 import { clusterOf, endJob, machineOf, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
 
-/** Ends the job and carries out what it was for. */
+/** Ends the job and runs its action. */
 export function finishJob(turn: Turn, job: string): void {
   endJob(turn, job);
   const action = ACTIONS[job];
@@ -59,7 +59,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   'secure-api': secureApi,
   install: finishInstall,
   'install-failed': installerFailed,
-  // `reconcile` looks whether it can begin anew.
+  // `reconcile` decides whether to retry the install.
   'install-again': () => {},
   installer: finishInstaller,
   kexec: (turn) => restartMachine(turn, true),
@@ -81,7 +81,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   },
   volumes: settleVolumes,
   cri: (turn) => {
-    // Until its volume is there it waits; `reconcile` lets it go on then.
+    // CRI waits for EPHEMERAL. `reconcile` restarts this job once the volume is ready.
     if (!isEphemeralReady(machineOf(turn))) return;
     setService(turn, 'cri', 'Running', 'Process Process(["/bin/containerd"]) started with PID 85');
     setHealth(turn, 'cri', { healthy: true });

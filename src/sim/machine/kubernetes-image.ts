@@ -1,4 +1,4 @@
-/** The images of Kubernetes in a config, as a running Talos judges them (`ValidateKubernetesImageTag`): it runs a range of versions. */
+/** Checks a config's Kubernetes images against the version range that the running Talos supports (`ValidateKubernetesImageTag`). */
 import { compareVersions, minorOf } from '../../catalog/version.ts';
 import { kubernetesRange } from '../../catalog/versions.ts';
 import { DEFAULT_TAG, type ConfigFacts } from './config.ts';

@@ -1,4 +1,4 @@
-/** The installer as LifecycleService runs it: beside everything else, without a sequence and without a reboot. */
+/** The installer as LifecycleService runs it: in the background, without a sequence or a reboot. */
 import { hasInstallerExitCodes, logsLifecycleAsFields } from '../versions.ts';
 import { freshSystemDisk, imageOf, whyUpgradeFails, writeBootEntry } from './install.ts';
 import type { InstallerOrder, Machine } from './state.ts';
@@ -15,7 +15,7 @@ export function startInstaller(turn: Turn, order: InstallerOrder): string | unde
   return error;
 }
 
-/** Talos logs the start of an upgrade before it creates the installer's container. Only the call's own line says that this failed. */
+/** Talos logs the start of an upgrade before it creates the installer's container. Only the RPC's log line then shows the failure. */
 export function logUnstartedInstaller(turn: Turn, reference: string, error: string): void {
   logStart(turn, reference);
   logLine(
@@ -49,7 +49,7 @@ export function finishInstaller(turn: Turn): void {
   });
 }
 
-/** A failed copy ends with 7 from 1.14 on. The code of a failed pre-flight check is assumed. */
+/** Since 1.14 a failed copy exits with code 7. The code for a failed pre-flight check is assumed. */
 export function installerExitCode({ run, installError }: Machine, error: string | undefined): number {
   if (error === undefined) return 0;
   return error === installError && run !== undefined && hasInstallerExitCodes(run.version) ? 7 : 1;

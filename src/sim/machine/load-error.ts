@@ -1,6 +1,6 @@
 /**
- * Why a config does not load, in the words of a node: unknown kinds, unknown keys, documents that are there twice. Since 1.12 they
- * name the document and its line.
+ * Talos' error texts for configs that fail to load: unknown kinds, unknown keys and duplicate documents. Since 1.12 they name the document and
+ * its line.
  */
 import { isRecord } from '../../base/record.ts';
 import { stringify } from 'yaml';
@@ -15,7 +15,7 @@ import { at, textAt, type Tree } from './tree.ts';
 export interface PlacedDocument {
   readonly tree: Tree;
   readonly line: number;
-  /** Not a map: a scalar or a list. */
+  /** True if the document is a scalar or a list instead of a map. */
   readonly isOther: boolean;
 }
 
@@ -40,7 +40,7 @@ export function findLoadError(documents: readonly PlacedDocument[], version: Tal
   return duplicateError(documents, version);
 }
 
-/** The finding of the whole validation in the node's words where they are known. */
+/** Rewrites a validation finding as Talos' own error text, if that text is known. */
 export function loadErrorText(text: string, finding: ConfigFinding, version: TalosVersion): string {
   if (!finding.message.includes('has no key') || finding.path.length === 0) return finding.message;
   const documents = placeDocuments(text);
@@ -85,7 +85,7 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
       : unknownKeys(Object.fromEntries(unknown.map((key) => [key, document[key]])));
   }
   const isKnown = isAtLeastMinor(version.text, OLDEST.minor) && !isBeyondTables(version.text);
-  // A Talos that is newer than the tables has documents that they do not have.
+  // A Talos newer than the tables may have document kinds that they do not list.
   if (!isKnown || documentTable(tablesOf(version.text).minor).kinds.has(kind)) return undefined;
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }

@@ -1,4 +1,4 @@
-/** META key 10 on a simulated machine: how it gets there, and the addresses that it gives (siderolabs/talos platform/metal). */
+/** The network config in META key 10: loading it from a boot medium, and the addresses that it assigns (siderolabs/talos platform/metal). */
 import { metaNetworkOf } from '../../spec/first-boot-network.ts';
 import { decodeMeta, type MetaValue } from '../../talos/meta/transport.ts';
 import type { InitialAddress } from '../definition.ts';
@@ -6,7 +6,7 @@ import type { Machine } from './state.ts';
 
 export const NETWORK_ID = '0x0a';
 
-/** By the ids of Talos' resources. A command line of a boot server replaces the image's own, with its values. */
+/** A boot medium's META values, keyed by Talos resource id. A boot server's command line replaces the image's own values. */
 export function metaOfMedium(values: readonly MetaValue[] = [], commandLine?: readonly string[]): Machine['meta'] {
   const encoded = commandLine?.flatMap(
     (word) => /^talos\.environment=INSTALLER_META_BASE64=(.+)$/.exec(word)?.[1] ?? [],
@@ -15,7 +15,7 @@ export function metaOfMedium(values: readonly MetaValue[] = [], commandLine?: re
   return Object.fromEntries(all.map(({ key, value }) => [`0x${key.toString(16).padStart(2, '0')}`, value]));
 }
 
-/** Its leases, and the addresses of META. These stay beside those of its config, and a link that META lists asks no DHCP server. */
+/** The machine's leases plus its addresses from META. META addresses stay alongside the config's, and links listed in META do not use DHCP. */
 export function initialAddresses({ definition, leases, meta }: Machine): readonly InitialAddress[] {
   const network = definition.platform === 'metal' ? metaNetworkOf(meta[NETWORK_ID]) : undefined;
   if (network === undefined) return leases;

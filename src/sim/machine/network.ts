@@ -1,6 +1,6 @@
 /**
- * The network that a machine really has: links, addresses and name out of its hardware, what DHCP or the platform gives, and what its config
- * asks for. One link or DHCP document switches default DHCP off everywhere; a v1alpha1 interface only on its own link.
+ * Computes a machine's effective links, addresses and hostname from its hardware, DHCP or the platform, and its config. Any link or DHCP
+ * document disables default DHCP on all links; a v1alpha1 interface does so only on its own link.
  */
 import { isIP } from 'node:net';
 import { isInside } from '../../spec/ip.ts';
@@ -20,7 +20,7 @@ export interface EffectiveAddress {
   readonly prefix: number;
   readonly link: string;
   readonly source: 'dhcp' | 'platform' | 'configuration' | 'vip';
-  /** The network around the machine does not lead to it. */
+  /** True if the surrounding network cannot reach this address. */
   readonly isLost?: true;
 }
 
@@ -42,22 +42,22 @@ export interface EffectiveNetwork {
   readonly links: readonly EffectiveLink[];
   readonly addresses: readonly EffectiveAddress[];
   readonly gateways: readonly DefaultRoute[];
-  /** The other routes of its config that the kernel takes. */
+  /** The config's non-default routes that the kernel accepts. */
   readonly routes: readonly (RouteWish & { readonly link: string })[];
   readonly hostname: string;
   readonly domain: string;
   readonly nameservers: readonly string[];
   readonly searchDomains: readonly string[];
   readonly timeservers: readonly string[];
-  /** Its packets leave the networks that it is in. */
+  /** True if the machine can reach hosts beyond its own subnets. */
   readonly hasWayOut: boolean;
-  /** It can look names up. */
+  /** True if the machine can resolve DNS names. */
   readonly hasResolver: boolean;
 }
 
 const DEFAULT_TIMESERVERS = ['time.cloudflare.com'];
 
-/** Earlier results of `networkOf` for the same input: it is called at every step of every machine, and the input seldom changes. */
+/** Caches `networkOf`, which runs at every step of every machine although its input seldom changes. */
 const made = new WeakMap<Machine['leases'], Made>();
 
 interface Made {
@@ -146,7 +146,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
   };
 }
 
-/** Linux refuses a gateway that is in no network of the link. */
+/** Linux rejects a gateway outside the link's subnets. */
 function routesOn(
   { name, definition }: EffectiveLink,
   addresses: readonly EffectiveAddress[],
@@ -165,7 +165,7 @@ function routesOn(
     .map((route) => ({ ...route, link: name }));
 }
 
-/** Names of the physical links beneath a link; those of a link that a selector picks are not looked for. */
+/** The names of the physical links beneath a link. Members chosen by a selector are not resolved. */
 function portsOf(
   wish: LinkWish,
   links: readonly LinkDefinition[],
@@ -184,7 +184,7 @@ function portsOf(
   return beneath.length === 0 ? all : ports;
 }
 
-/** What the machine can reach with these settings, in the network around it. */
+/** Computes the machine's connectivity with these settings in its surrounding network. */
 function reachOf(
   {
     links,
@@ -211,7 +211,7 @@ function isLost(
   { surroundings }: Machine,
 ): boolean {
   const place = links.find(({ name }) => name === link);
-  // The DHCP server can be reached with its lease; a dummy link is behind the others.
+  // A leased address is always reachable, and a dummy link is reached through the other links.
   if (surroundings === undefined || source !== 'configuration' || place === undefined) return false;
   return place.kind !== 'dummy' && place.kind !== 'other' && !leadsTo(surroundings, ip, place);
 }
@@ -328,7 +328,7 @@ function isWishFor(wish: LinkWish, link: LinkDefinition, wishes: NetworkWishes |
   return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(wish.selector, 'pciID') !== undefined;
 }
 
-/** The forms of a link selector that people write: comparisons of the MAC address or the driver. */
+/** Supports only the common link selectors, which compare the MAC address or the driver. */
 function matchesAlias(match: string, link: LinkDefinition): boolean {
   const macs = [...match.matchAll(/["']([0-9a-fA-F:]{17})["']/g)].map((found) => (found[1] ?? '').toLowerCase());
   if (macs.length > 0) return macs.includes(link.mac.toLowerCase());
@@ -342,7 +342,7 @@ export function glob(pattern: string, text: string): boolean {
   return new RegExp(`^${expression}$`).test(text);
 }
 
-/** Without a wish, Talos names a node after its first address, or after its identity where names are to be stable. */
+/** Without a configured hostname, Talos derives one from the first address, or from the machine's identity if stable hostnames are on. */
 function hostnameOf(
   machine: Machine,
   wishes: NetworkWishes | undefined,

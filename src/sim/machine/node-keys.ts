@@ -1,4 +1,4 @@
-/** The keys that a running machine wants on its Node: from its config, and from the content of its image. */
+/** The labels, annotations and taints that a machine sets on its Node, from its config and its image. */
 import { isRefusedToKubelets } from '../../spec/lint/registration.ts';
 import type { NodeKeys } from '../cluster/node-keys.ts';
 import type { Run } from './state.ts';
@@ -14,7 +14,7 @@ export function nodeKeysOf(run: Run): NodeKeys {
   };
 }
 
-/** Talos' own labels for what its image has. */
+/** The labels that Talos sets for the image's extensions. */
 function extensionLabels({ image, version }: Run): Readonly<Record<string, string>> {
   return Object.fromEntries(
     (image.extensions ?? []).map((name) => [
@@ -24,7 +24,7 @@ function extensionLabels({ image, version }: Run): Readonly<Record<string, strin
   );
 }
 
-/** A worker writes its Node with its kubelet's rights. Kubernetes refuses the whole write for one label that is not a kubelet's to set. */
+/** A worker writes its Node with the kubelet's permissions. One label that kubelets may not set makes Kubernetes reject the whole write. */
 export function mayWriteNode(turn: Turn): boolean {
   const run = runOf(turn);
   if (run.config?.facts.role !== 'worker') return true;

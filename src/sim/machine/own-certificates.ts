@@ -1,6 +1,6 @@
 /**
- * The certificates that a node makes for its own services, with the lifetimes that Talos gives them. Only their dates are real: each is
- * the node's CA with other dates, and no server uses it.
+ * A node's service certificates, with Talos' lifetimes. Only the dates are realistic: each is a copy of the node's CA with patched dates, and
+ * no server uses it.
  */
 import { parsePem, renderPem } from '../../pki/pem.ts';
 import type { RunningView } from './resources/resource.ts';
@@ -11,7 +11,7 @@ export const YEAR_MS: number = 365 * DAY_MS;
 /** A SEQUENCE of two UTCTimes. */
 const VALIDITY = Buffer.of(0x30, 0x1e, 0x17, 0x0d);
 
-/** Made at `since`, and again whenever `renewMs` has passed. Empty for a node without a config. */
+/** A certificate issued at `since` and renewed every `renewMs`. Empty for a node without a config. */
 export function datedCertificate(
   { run, now }: RunningView,
   lifetimeMs: number,

@@ -37,22 +37,22 @@ export function powerOn(turn: Turn): void {
   startJob(turn, 'kernel', turn.latencies.firmware + turn.latencies.kernel);
 }
 
-/** As by pulling the plug: there is no notice to anybody. */
+/** Cuts the power without an orderly shutdown. */
 export function powerOff(turn: Turn): void {
   goDown(turn);
   updateMachine(turn, { power: false, jobs: {}, asksNetwork: undefined });
 }
 
-/** The run ends and another begins: through the firmware, or at once by kexec. */
+/** Reboots the machine, through the firmware or directly by kexec. */
 export function restartMachine(turn: Turn, isKexec: boolean): void {
   const isPrepared = isKexec && canKexec(turn);
   goDown(turn);
-  // The firmware goes by its boot order; a kexec starts what is installed.
+  // The firmware follows its boot order, whereas a kexec starts the installed system.
   if (isPrepared) startJob(turn, 'kexec-kernel', turn.latencies.kernel);
   else startJob(turn, 'kernel', turn.latencies.firmware + turn.latencies.kernel);
 }
 
-/** machined loads the kernel that counts on the disk, and says so (KexecPrepare). */
+/** machined loads the disk's active kernel, and logs that (KexecPrepare). */
 export function prepareKexec(turn: Turn): void {
   const { installation } = machineOf(turn);
   if (installation !== undefined && canKexec(turn))
@@ -77,8 +77,8 @@ function goDown(turn: Turn): void {
 }
 
 /**
- * etcd, API server and kubelet of this machine no longer answer. The VIP is free at once only if it could still be given back, which a
- * machine that goes down in order does before it stops etcd.
+ * Marks this machine's etcd, API server and kubelet as down. An orderly shutdown releases the VIP before it stops etcd; otherwise the VIP
+ * stays blocked until its lease expires.
  */
 export function withdraw(turn: Turn, vipLeaseMs: number = turn.latencies.vipLease): void {
   const cluster = clusterOf(turn);
@@ -90,7 +90,7 @@ export function withdraw(turn: Turn, vipLeaseMs: number = turn.latencies.vipLeas
   updateCluster(turn, { ...cluster, etcd, kubernetes: withoutVips(released, turn.name, turn.now + vipLeaseMs) });
 }
 
-/** machined starts from the first in the boot order that there is. */
+/** Boots from the first available source in the boot order. */
 export function bootKernel(turn: Turn): void {
   const { nextBoot, definition } = machineOf(turn);
   const first = nextBoot?.source;
@@ -102,11 +102,11 @@ export function bootInstalled(turn: Turn): void {
   bootBy(turn, ['disk', ...machineOf(turn).definition.bootOrder]);
 }
 
-/** The answer of a boot server: an image with its command line, or nothing that this firmware boots. */
+/** The image, command line and lease that a network boot produced. */
 export interface ServedBoot {
   readonly talos: string;
   readonly schematic: string;
-  /** Absent: what is built into the image. */
+  /** If absent, the image's built-in command line applies. */
   readonly commandLine?: readonly string[];
   readonly lease: Pick<InitialAddress, 'ip' | 'prefix' | 'gateway'>;
 }
@@ -130,7 +130,7 @@ interface BootChoice {
   readonly commandLine?: readonly string[];
 }
 
-/** The first that there is. Firmware that finds nothing begins again where the network may have something later. */
+/** Boots from the first available source. If there is none, firmware with network boot enabled tries again. */
 function bootBy(turn: Turn, order: readonly BootSource[]): void {
   const at = order.indexOf('network');
   const choice = bootChoice(machineOf(turn), at < 0 ? order : order.slice(0, at));
@@ -148,7 +148,7 @@ function boot(turn: Turn, choice: BootChoice): void {
   }
   if (machineOf(turn).swapsDiskNames === true) swapDiskNames(turn);
   loadFallback(turn);
-  // A medium's values count only where no disk has a META partition; the installer then writes them to it.
+  // A medium's META values apply only if no disk has a META partition. The installer then persists them.
   const { installation, definition } = machineOf(turn);
   if (installation === undefined)
     updateMachine(turn, { meta: { ...definition.meta, ...metaOfMedium(choice.image.meta, choice.commandLine) } });
@@ -190,14 +190,14 @@ function boot(turn: Turn, choice: BootChoice): void {
   emit(turn, { kind: 'phase', phase: 'machined', action: 'stop' });
   emit(turn, { kind: 'phase', phase: 'config', action: 'start' });
   for (const id of ['machined', 'containerd', 'udevd', 'syslogd', 'auditd', 'dashboard']) startBaseService(turn, id);
-  // On a halt nothing of the API ever starts, nor before a wipe that the command line asks for.
+  // The API never starts if Talos halts or the command line requests a wipe.
   if (argumentOf(choice.commandLine ?? [], 'talos.experimental.wipe') === 'system')
     startJob(turn, 'wipe-boot', turn.latencies.wipe);
   else if (!halts(machine, choice)) acquireConfig(turn);
   refreshStatus(turn);
 }
 
-/** machined reads META when it starts, and finds what an installer has written since the last time. */
+/** machined reads META at startup, and only then sees the fallback marker that an installer wrote. */
 function loadFallback(turn: Turn): void {
   const { installation, meta } = machineOf(turn);
   if (installation?.isUnbooted !== true) return;
@@ -205,7 +205,7 @@ function loadFallback(turn: Turn): void {
   updateMachine(turn, { installation: rest, meta: { ...meta, [FALLBACK_KEY]: 'A' } });
 }
 
-/** Images for sticks say so: Talos stops before it reads a config when it is installed and was booted from somewhere else. */
+/** With `talos.halt_if_installed`, Talos stops before reading a config if it is installed but booted from another medium. */
 function halts(
   { installation, definition }: Machine,
   { source, image, commandLine = image.kernelArgs }: BootChoice,
@@ -222,12 +222,12 @@ export function wipeAndRestart(turn: Turn): void {
   restartMachine(turn, false);
 }
 
-/** The stored config is found on the STATE partition. */
+/** Loads the config from the STATE partition. */
 export function loadStoredConfig(turn: Turn): void {
   const config = machineOf(turn).installation?.config;
   if (config === undefined) return;
   const { version } = runOf(turn);
-  // Only a Talos that is older than the last one may not know a document.
+  // Only after a downgrade can Talos meet a document that it does not know.
   const isOlder = compareVersions(version.text, machineOf(turn).installation?.previous?.talos ?? version.text) < 0;
   const error = isOlder ? findLoadError(placeDocuments(config), version) : undefined;
   if (error === undefined) activateConfig(turn, config);

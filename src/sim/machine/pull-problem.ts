@@ -1,7 +1,7 @@
-/** Why an image cannot be pulled. Each attempt reads the mirrors of the config anew (siderolabs/talos internal/pkg/containers/image/pull.go). */
+/** Simulates image pull failures. Each attempt rereads the config's mirrors (siderolabs/talos internal/pkg/containers/image/pull.go). */
 import { at, flagAt, listAt, textAt, textsAt, type Tree } from './tree.ts';
 
-/** In containerd's words; undefined when the pull works. `missing` has beginnings of image names, and endpoints of mirrors. */
+/** containerd's error text, or undefined if the pull works. `missing` holds image name prefixes and mirror endpoints. */
 export function pullProblem(image: string, missing: readonly string[], documents: readonly Tree[]): string | undefined {
   const [registry = '', ...path] = image.replace(/:[^:/]*$/, '').split('/');
   const request = (server: string): string =>

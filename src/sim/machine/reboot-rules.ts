@@ -35,7 +35,7 @@ export function needsReboot(before: string, after: string): boolean {
   return JSON.stringify(lasting(before)) !== JSON.stringify(lasting(after));
 }
 
-/** The rest of v1alpha1 when everything immediate is taken out. */
+/** The v1alpha1 fields whose changes need a reboot. */
 function lasting(text: string): Tree {
   const legacy = parseDocuments(text).find((document) => at(document, 'kind') === undefined) ?? {};
   const machine = without(treeAt(legacy, 'machine'), [...IMMEDIATE_MACHINE, 'features']);

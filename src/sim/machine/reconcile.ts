@@ -134,7 +134,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   // kube-apiserver uses the etcd beside it (siderolabs/talos k8s/control_plane_static_pod.go).
   if (!isHealthy(turn, 'etcd') || run.kubelet !== 'healthy') return;
   const pods: readonly (readonly [Component, number])[] = [
-    // It has no probe: its pod is Ready as soon as its process runs.
+    // kube-apiserver has no probe, so its pod is Ready as soon as the process runs.
     ['kube-apiserver', 0],
     ['kube-controller-manager', turn.latencies.controllerManager],
     ['kube-scheduler', turn.latencies.scheduler],
@@ -152,7 +152,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
-/** Members find each other through the discovery service or, without it, through the endpoint, which needs a running API. */
+/** Real members find each other through discovery or the endpoint. The simulator only requires a config. */
 function canFindOthers(run: Run): boolean {
   return run.config !== undefined;
 }
@@ -161,14 +161,14 @@ export function staticPodStarted(turn: Turn, pod: Component): void {
   const { config, staticPods } = runOf(turn);
   noteStart(turn, pod);
   if (config !== undefined) keepImage(turn, componentImage(config.facts, pod));
-  // The pod fails at once, again and again, until its config changes.
+  // The pod crash-loops until its config changes.
   if (config !== undefined && startProblem(config.facts, pod) !== undefined)
     return updateRun(turn, { staticPods: { ...staticPods, [pod]: 'crashing' } });
   updateRun(turn, { staticPods: { ...staticPods, [pod]: 'running' } });
   if (pod === 'kube-apiserver') startJob(turn, 'api-ready', turn.latencies.apiServer);
 }
 
-/** One that is bound to another address runs, and never answers at that of its node. */
+/** An API server bound to a different address runs, but never answers at its node's address. */
 export function apiServerReady(turn: Turn): void {
   const cluster = clusterOf(turn);
   const { config, staticPods } = runOf(turn);
@@ -187,7 +187,7 @@ export function apiServerReady(turn: Turn): void {
   });
 }
 
-/** Undefined without one, and where its link is not there: then no election is held for it. */
+/** The configured VIP. Undefined if there is none or its link is missing, in which case no election is held. */
 function wantedVip(turn: Turn): string | undefined {
   const network = runOf(turn).config?.facts.network;
   const { ip, link } = network?.vip ?? {};
@@ -206,7 +206,7 @@ function reconcileVip(turn: Turn, before: ClusterState): void {
   startJob(turn, 'vip-claim', Math.max(0, (vip?.freeAt ?? 0) - turn.now) + turn.latencies.vipClaim);
 }
 
-/** A node whose config no longer has an address there gives it up at once. */
+/** A node releases a VIP as soon as its config no longer has it. */
 function withoutOtherVips(turn: Turn, cluster: ClusterState, wanted: string | undefined): ClusterState {
   if (vipsOf(cluster.kubernetes, turn.name).every((ip) => ip === wanted)) return cluster;
   const next = { ...cluster, kubernetes: withoutVips(cluster.kubernetes, turn.name, turn.now) };
@@ -240,7 +240,7 @@ function reconcileNode(turn: Turn): void {
     if (!hasJob(turn, 'node-register')) startJob(turn, 'node-register', turn.latencies.nodeRegistration);
     return;
   }
-  // Another version of the kubelet, or one with another address, reports it with its first status.
+  // A kubelet reports a new version or address with its first status.
   const isOther = node.kubeletVersion !== kubeletVersionOf(run) || isMoved(node, run.following[NODE_IP]);
   if (isOther && !hasJob(turn, 'node-register')) startJob(turn, 'node-register', turn.latencies.nodeRegistration);
   const written = mayWriteNode(turn) ? applyNodeKeys(node, nodeKeysOf(run), turn.now) : node;
@@ -287,7 +287,7 @@ export function nodeRegistered(turn: Turn): void {
     });
     return;
   }
-  // Under another name the kubelet registers anew, and what it was known as before is left to itself.
+  // After a rename the kubelet registers a new Node, and the old Node is left behind.
   const former = Object.values(cluster.kubernetes.nodes).find(({ machine }) => machine === turn.name);
   const others =
     former?.isKubeletUp === true

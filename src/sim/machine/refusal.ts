@@ -1,4 +1,4 @@
-/** How a simulated node says no: the gRPC code and the text that the real one sends. */
+/** A simulated node's refusal of a call, with the gRPC code and text that a real node sends. */
 
 export const REFUSAL_CODES = [
   'InvalidArgument',

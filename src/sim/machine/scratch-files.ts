@@ -1,4 +1,4 @@
-/** Images are not run here. The one pod whose file a node depends on is known by name: it makes the scratch file of the blockfile snapshotter. */
+/** The scratch file of the blockfile snapshotter. Pods run no code here, so the DaemonSet that creates the file is recognised by name. */
 import { listAt, textAt, textMapAt, treeAt } from './tree.ts';
 import type { MachineView } from './view.ts';
 

@@ -1,4 +1,4 @@
-/** What simulated machines do with their CAs, tokens and keys, and how it is known. */
+/** The simulated behaviours of CAs, tokens and keys, and the evidence for each. */
 import type { Behaviour } from '../behaviours.ts';
 
 const CONTROLLERS = 'siderolabs/talos internal/app/machined/pkg/controllers';

@@ -36,10 +36,10 @@ const STAGES: Readonly<Record<ActionName, Stage>> = {
   upgrade: 'upgrading',
 };
 
-/** Work that belongs to the sequence that runs. */
+/** The jobs that belong to the running sequence. */
 const SEQUENCE_JOBS = ['drain', 'leave-failed', 'api-gone', 'sequence-end'] as const;
 
-/** Returns the actor id. The call succeeds in any case: a refusal is only an event, without an actor. */
+/** Returns the actor id. The call always succeeds: a refusal appears only as an event without an actor. */
 export function startSequence(turn: Turn, name: ActionName, options: SequenceOptions): string {
   const actor = drawUuid(turn, name);
   const running = runOf(turn).sequence;
@@ -69,7 +69,7 @@ export function startSequence(turn: Turn, name: ActionName, options: SequenceOpt
 export function finishSequence(turn: Turn): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined) return;
-  // machined ends, and the container with it: nothing is wiped, and nothing starts it again.
+  // In a container, every sequence just stops the container. Nothing is wiped or restarted.
   switch (isContainer(machineOf(turn)) ? 'shutdown' : sequence.name) {
     case 'reboot':
       restartMachine(turn, sequence.options.powerCycle !== true);
@@ -81,7 +81,7 @@ export function finishSequence(turn: Turn): void {
       upgradeInstallation(turn, sequence.options);
       return;
     case 'reset':
-      // apid has stopped, so no event tells of a wipe that fails. The node then reboots, also when it was to switch off.
+      // apid has stopped, so no event reports a failed wipe. The node then reboots, even if it was meant to power off.
       if (!wipe(turn, sequence.options)) startJob(turn, 'panic-reboot', turn.latencies.panicReboot);
       else if (sequence.options.reset?.reboot === true) restartMachine(turn, false);
       else powerOff(turn);
@@ -90,7 +90,7 @@ export function finishSequence(turn: Turn): void {
   }
 }
 
-/** The installer writes the other boot entry, or fails. Of a staged upgrade only the request is stored: the next boot performs it. */
+/** Runs the installer, which writes the other boot entry or fails. A staged upgrade is only recorded, and runs at the next boot. */
 function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
   if (upgrade?.stage === true) {
     updateMachine(turn, { meta: { ...machineOf(turn).meta, [STAGED_KEY]: upgrade.reference ?? '' } });
@@ -112,18 +112,18 @@ function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
 /** The API still answers when the installer is done: the next kernel is loaded before apid ends. */
 const AFTER_WRITING_MS = 1_000;
 
-/** etcd did not let the member go: the reset ends there, after the pods were stopped. */
+/** Fails the reset because etcd refused to remove the member. The pods are already stopped. */
 export function abortReset(turn: Turn): void {
   if (runOf(turn).sequence?.name !== 'reset') return;
   failSequence(turn, `failed to leave cluster: ${whyMayNotLeave(turn) ?? UNHEALTHY}`);
 }
 
-/** Without a reason somebody has mended it meanwhile: it goes on with the next boot all the same. */
+/** `reason` is absent if the fault has healed meanwhile. The boot still fails, and the node reboots. */
 export function failBoot(turn: Turn, reason = 'context canceled'): void {
   if (runOf(turn).sequence?.name === 'boot') failSequence(turn, reason);
 }
 
-/** As long as META has the boot entry of before, a sequence that fails goes back to it (siderolabs/talos internal/app/machined/revert.go). */
+/** While META holds a fallback entry, a failed sequence reverts to it (siderolabs/talos internal/app/machined/revert.go). */
 export function revertUpgrade(turn: Turn): void {
   const { installation, meta } = machineOf(turn);
   const { [FALLBACK_KEY]: fallback, ...rest } = meta;
@@ -136,8 +136,8 @@ export function revertUpgrade(turn: Turn): void {
 const LAST_ANSWERS_MS = 4_000;
 
 /**
- * machined ends all services and reboots the node without the change, into the boot entry that ran before; a shutdown powers it off all the same.
- * The reason is only in this event and on the console, and is lost after the boot.
+ * machined stops all services and reboots into the previous boot entry; a failed shutdown still powers off. The reason appears only in this
+ * event and on the console, and is lost after the reboot.
  */
 function failSequence(turn: Turn, reason: string): void {
   const { sequence } = runOf(turn);
@@ -189,7 +189,7 @@ function begin(turn: Turn, sequence: Sequence & { readonly name: ActionName }): 
   startJob(turn, 'drain', drain.takesMs);
 }
 
-/** The pods are gone, or the node could not be cordoned in Kubernetes: a reset continues all the same. */
+/** Ends the drain phase. If the cordon failed, a reset continues but other sequences fail. */
 export function finishDrain(turn: Turn): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined || !isAction(sequence.name)) return;
@@ -250,7 +250,7 @@ function phase(turn: Turn, name: string, task: string, actor: string | undefined
   emit(turn, { kind: 'phase', phase: name, action: 'stop' }, actor);
 }
 
-/** False when a disk has gone since the call. What is on the others is wiped all the same. */
+/** Returns false if a disk has disappeared since the call. The other disks are still wiped. */
 function wipe(turn: Turn, options: SequenceOptions): boolean {
   const reset = options.reset;
   if (reset === undefined) return true;

@@ -14,7 +14,7 @@ export interface HealthChange {
 export const ETCD_WAITS =
   'Waiting for volumes /var/lib, ETCD to be mounted, service "cri" to be "up", time sync, network, etcd spec';
 
-/** Moves a service to a state and tells about it. A change of state forgets the health. */
+/** Sets a service's state, resets its health and emits an event. */
 export function setService(turn: Turn, id: string, state: ServiceState, message: string): void {
   const before = runOf(turn).services[id];
   const at = machineNow(turn);
@@ -50,7 +50,7 @@ export function isHealthy(turn: Turn, id: string): boolean {
   return service?.state === 'Running' && service.healthy === true;
 }
 
-/** Up at once and healthy: the services that are there before the API is. */
+/** Starts one of the services that precede the API. It is healthy at once. */
 export function startBaseService(turn: Turn, id: string): void {
   setService(turn, id, 'Starting', 'Starting service');
   setService(turn, id, 'Running', `Service started as goroutine`);

@@ -1,4 +1,4 @@
-/** How simulated machines put settings into effect, and how much of that is known to be Talos'. */
+/** The simulated behaviours for applying settings, and the evidence for each. */
 
 export const SETTING_BEHAVIOURS = [
   {

@@ -1,4 +1,4 @@
-/** Parts of Kubernetes end at once with an argument, an API version or a feature gate that their version does not know. */
+/** Kubernetes components exit at startup if given an argument, API version or feature gate that their version does not know. */
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
 import { componentImage, type Component } from './component-config.ts';
@@ -11,7 +11,7 @@ const NAMES: Readonly<Record<Component | 'kubelet', KubernetesComponent>> = {
   'kube-scheduler': 'scheduler',
 };
 
-/** The error in its log; undefined when it starts. */
+/** The error that the component logs, or undefined if it starts. */
 export function startProblem(facts: ConfigFacts, part: Component | 'kubelet'): string | undefined {
   const image = part === 'kubelet' ? facts.images.kubelet : componentImage(facts, part);
   const { extraArgs } = part === 'kubelet' ? facts.kubelet : facts.components[part];
@@ -36,7 +36,7 @@ export function startProblem(facts: ConfigFacts, part: Component | 'kubelet'): s
   return gate === undefined ? undefined : `unrecognized feature gate: ${gate}`;
 }
 
-/** `v1.36.3` of `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`. */
+/** Extracts `v1.36.3` from `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`. */
 export function versionOfImage(image: string): string {
   const tag = /:([^/:@]+)(?:@.*)?$/.exec(image)?.[1] ?? DEFAULT_TAG;
   return tag.replace(/-(fat|slim)$/, '');

@@ -103,7 +103,7 @@ export interface VolumeState {
   readonly phase: 'waiting' | 'failed' | 'missing' | 'ready';
   readonly preFailPhase?: 'waiting' | 'provisioned';
   readonly error?: string;
-  /** Kernel name of the disk and number of the partition; neither for a directory, no number for a whole disk. */
+  /** The disk's kernel name and the partition number. A directory has neither, and a whole disk has no number. */
   readonly disk?: string;
   readonly index?: number;
 }
@@ -119,11 +119,11 @@ export interface Installation {
   readonly isUnbooted?: true;
   /** STATE: the config as it was sent. Absent: STATE is empty. */
   readonly config?: string;
-  /** EPHEMERAL holds etcd's data: the cluster that it belongs to. */
+  /** The cluster and member that the etcd data on EPHEMERAL belongs to. */
   readonly etcd?: { readonly cluster: string; readonly memberId: string };
-  /** EPHEMERAL holds the certificate that an API server signed the kubelet when it first joined, and since when. */
+  /** When the kubelet first joined and got the client certificate stored on EPHEMERAL. */
   readonly kubeletJoinedAt?: number;
-  /** Container images that are already there. */
+  /** Container images that have already been pulled. */
   readonly images: readonly string[];
   readonly stagedUpgrade?: BootImage;
 }
@@ -139,7 +139,7 @@ export type ApiMode =
 export type Isolation = 'all' | 'etcd';
 
 export type EtcdPhase =
-  /** Not a control plane, or its turn has not come. */
+  /** The node is not a control plane, or the service has not started yet. */
   | 'absent'
   /** The service waits for Bootstrap or for members to join: state Preparing. */
   | 'waiting'
@@ -166,7 +166,7 @@ export interface SequenceOptions {
   };
   readonly upgrade?: {
     readonly image: BootImage;
-    /** As it was asked for. */
+    /** The image reference from the request. */
     readonly reference?: string;
     readonly stage: boolean;
   };
@@ -179,10 +179,10 @@ export interface SequenceOptions {
   readonly install?: { readonly disk: string; readonly image: BootImage; readonly wipe: boolean };
 }
 
-/** Of a call of LifecycleService. */
+/** An install or upgrade requested through LifecycleService. */
 export interface InstallerOrder {
   readonly reference: string;
-  /** Kernel name, for an install. */
+  /** The target disk's kernel name (installs only). */
   readonly disk?: string;
   /** The last line of an installer that fails. */
   readonly error?: string;
@@ -193,7 +193,7 @@ export interface Revision {
   readonly at: number;
 }
 
-/** A tried config (mode TRY) that falls back when its time is over. */
+/** A config applied in TRY mode, which is rolled back after its timeout. */
 export interface Trial {
   readonly previous: ActiveConfig | undefined;
 }
@@ -203,25 +203,25 @@ export interface ActiveConfig {
   readonly facts: ConfigFacts;
 }
 
-/** One life of the machine between two boots. */
+/** The machine's runtime state during one boot. */
 export interface Run {
   readonly bootId: string;
   readonly startedAt: number;
   readonly source: 'disk' | 'media';
   readonly image: BootImage;
-  /** Kernel arguments from a boot server; absent where none was asked. */
+  /** Kernel arguments from a boot server. Absent for other boot sources. */
   readonly commandLine?: readonly string[];
   readonly version: TalosVersion;
   readonly api: ApiMode;
-  /** Counts every change of how the API listens: a new certificate, another mode. */
+  /** Incremented whenever the API's certificate or mode changes. */
   readonly apiGeneration: number;
-  /** Of a worker: what trustd gave it last, and for which of its settings. */
+  /** A worker's latest certificate from trustd, and the settings that it was requested with. */
   readonly apiCertificate?: { readonly issuer: string; readonly clientCas: readonly string[]; readonly asked: string };
-  /** The bootstrap token whose Secret it has created in this boot. */
+  /** The bootstrap token whose Secret this node has created in this boot. */
   readonly publishedToken?: string;
-  /** The CA that its etcd was started with. */
+  /** The CA that etcd started with. */
   readonly etcdCa?: string;
-  /** The CA of its kubelet's client certificate; null while it has lost that, and cannot get a new one. */
+  /** The CA of the kubelet's client certificate. Null if the kubelet has lost its certificate and cannot get a new one. */
   readonly kubeletCa?: string | null;
   readonly stage: Stage;
   readonly unmet: readonly UnmetCondition[];
@@ -230,50 +230,50 @@ export interface Run {
   /** The stored config, which may not be active: the same as `config.text` unless STAGED or TRY. In maintenance kept in memory. */
   readonly stored?: string;
   readonly trial?: Trial;
-  /** Of the resources MachineConfigs. After a boot from the disk only the active one is there. */
+  /** The revisions of the MachineConfigs resources. After a boot from disk only `active` exists. */
   readonly revisions?: Partial<Readonly<Record<'active' | 'persistent', Revision>>>;
   /** The last pull of an installer image. */
   readonly pull?: { readonly image: string; readonly since: number };
   /** An apply has started the reboot that is under way. */
   readonly isApplyRebooting?: boolean;
-  /** It asks the server in `talos.config`; its API cannot be reached until it has an answer. */
+  /** True while the machine downloads its config from `talos.config`. The API is down meanwhile. */
   readonly isFetchingConfig?: boolean;
   readonly services: Readonly<Record<string, Service>>;
   readonly events: readonly TalosEvent[];
   readonly sequence?: Sequence;
-  /** It runs beside any sequence. */
+  /** The running LifecycleService installer, which is independent of any sequence. */
   readonly installer?: InstallerOrder;
   readonly etcd: EtcdPhase;
   readonly etcdDirectory: boolean;
-  /** The subnets in which its etcd listens for peers, as they were when it started; empty: all. */
+  /** The subnets on which etcd listens for peers, fixed when it started. Empty means all. */
   readonly etcdListensOn?: readonly string[];
   /** The database that EtcdRecover has stored for the next Bootstrap. */
   readonly recovery?: UploadedDatabase;
   readonly kubelet: 'down' | 'running' | 'healthy';
-  /** The other machines that its network blocks at present. */
+  /** Set while the machine's network config cuts it off from others. */
   readonly isolation?: Isolation;
-  /** The kubelet has registered its Node since it started: it does so once and never again. */
+  /** True once the kubelet has registered its Node, which it does only once per start. */
   readonly hasRegistered: boolean;
-  /** What ImageService has pulled, each with its store. */
+  /** The images pulled through ImageService, each with its store. */
   readonly pulled?: readonly string[];
   readonly staticPods: Readonly<Record<string, 'pulling' | 'running' | 'crashing'>>;
   readonly following: FollowingParts;
   /** Bootstrap was accepted in this run: the boot sequence need not wait for etcd any more. */
   readonly isBootstrapping: boolean;
-  /** That Bootstrap is to begin with the stored database. */
+  /** Set if the Bootstrap must restore the uploaded database. */
   readonly recoversEtcd?: { readonly skipsHashCheck: boolean };
   /** The objects in the database that etcd was restored from. */
   readonly restored?: KubernetesCluster;
-  /** Container images in memory: of a machine without an installation. */
+  /** Container images held in memory by a machine without an installation. */
   readonly images: readonly string[];
-  /** Lines of the log `machined` that are no events. */
+  /** Lines of the `machined` log other than events. */
   readonly log: readonly { readonly at: number; readonly text: string }[];
   readonly hadVip: boolean;
-  /** No time server has answered in this boot; absent until it has a config. */
+  /** True if no time server has answered in this boot. Absent until the machine has a config. */
   readonly lacksTime?: boolean;
-  /** Declared volumes by id, as the last pass over them left them. */
+  /** The declared volumes by id, as of the last volume reconciliation. */
   readonly volumes: Readonly<Record<string, VolumeState>>;
-  /** The input of that pass; another one follows when any part of it changes. */
+  /** The inputs of the last volume reconciliation, which reruns when any of them changes. */
   readonly volumesSeen?: {
     readonly config: ActiveConfig | undefined;
     readonly contents: Machine['contents'];
@@ -291,7 +291,7 @@ export interface Machine {
   readonly meta: Readonly<Record<string, string>>;
   /** Addresses that DHCP or the platform gives at this moment; faults may change them. */
   readonly leases: readonly InitialAddress[];
-  /** The networks of its ports; absent until it has a config. */
+  /** The networks attached to the machine's ports. Absent until it has a config. */
   readonly surroundings?: Surroundings;
   /** Names of disks that a fault has taken out. */
   readonly missingDisks: readonly string[];
@@ -305,32 +305,32 @@ export interface Machine {
   /** Additional lines of the kernel log, until the machine heals. */
   readonly kernelLog: readonly string[];
   readonly writtenFiles: readonly WrittenFile[];
-  /** Images that cannot be pulled, by the beginning of their names, until the machine heals. */
+  /** Name prefixes of images that cannot be pulled, until the machine heals. */
   readonly missingImages: readonly string[];
   /** True while the machine cannot get the keys of its encrypted volumes. */
   readonly areKeysUnavailable?: boolean;
   /** True while a config that is applied without a reboot has no effect. */
   readonly ignoresConfig?: boolean;
-  /** Time servers that do not answer it, until the machine heals. */
+  /** Time servers that do not answer, until the machine heals. */
   readonly silentTimeServers?: readonly string[];
   /** Images that fill EPHEMERAL, until the machine heals. */
   readonly imageLoad: ImageLoad | undefined;
-  /** Why the next install fails, in Talos' words, until the machine heals. */
+  /** The error with which installs fail, until the machine heals. */
   readonly installError?: string;
-  /** Why no boot of this Talos comes to its end, until the machine heals. */
+  /** The Talos version whose boots fail, and the error, until the machine heals. */
   readonly bootError: { readonly talos: string; readonly message: string } | undefined;
-  /** Takes connections and answers nothing. */
+  /** True if the machine accepts connections but never answers. */
   readonly isSilent: boolean;
   readonly hasWrongCertificate: boolean;
   /** The address that DHCP hands out from the next boot on. */
   readonly nextLease?: string;
-  /** The firmware asks the network for a system to boot; `otherwise`: its next choices. */
+  /** Set while the firmware attempts a network boot. `otherwise` lists the remaining boot sources. */
   readonly asksNetwork: { readonly otherwise: readonly BootSource[] } | undefined;
-  /** A BMC's one-time choice for the next start through the firmware. Without `source` that device has nothing to boot. */
+  /** A BMC's one-time boot override. `source` is undefined if the chosen device is not bootable. */
   readonly nextBoot?: { readonly name: string; readonly source: BootSource | 'setup' | undefined } | undefined;
-  /** The image in the virtual drive of its BMC. */
+  /** The image in the BMC's virtual drive. */
   readonly virtualMedia?: string | undefined;
-  /** Work that is under way, by name, and when it ends. */
+  /** The completion time of each pending job, by name. */
   readonly jobs: Readonly<Record<string, number>>;
   /** Number of values drawn from the seed so far. */
   readonly draws: number;
@@ -366,7 +366,7 @@ export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
   };
 }
 
-/** A Talos that is already on a disk is an installation, of any cluster. So are the volumes of a container, on no disk. */
+/** The initial installation: a Talos from any cluster that is already on a disk, or a container's diskless volumes. */
 function foundInstallation({ disks, platform, media }: MachineDefinition): Installation | undefined {
   if (platform === 'container' && media !== undefined) return { disk: '', current: media, images: [] };
   for (const { name, holds } of disks) {

@@ -1,7 +1,4 @@
-/**
- * MachineStatus: the stage and what is still unmet, as machined's MachineStatusController computes it (texts
- * from recordings 05 and 09).
- */
+/** MachineStatus: the stage and unmet conditions, as machined's MachineStatusController computes them (texts from recordings 05 and 09). */
 import { readinessOf } from '../cluster/kubernetes.ts';
 import { networkOf } from './network.ts';
 import type { Run, Stage, UnmetCondition } from './state.ts';
@@ -12,7 +9,7 @@ export function setStage(turn: Turn, stage: Stage): void {
   refreshStatus(turn);
 }
 
-/** Computes the conditions anew and tells about a change. */
+/** Recomputes the conditions and emits an event if they changed. */
 export function refreshStatus(turn: Turn): void {
   const run = runOf(turn);
   const unmet = run.stage === 'booting' || run.stage === 'running' ? unmetConditions(turn, run) : [];
@@ -29,10 +26,10 @@ export function refreshStatus(turn: Turn): void {
   emit(turn, { kind: 'machine-status', stage: run.stage, ready, unmet });
 }
 
-/** The boot entry to go back to, by key 6 of META: the installer writes it (siderolabs/talos runtime/drop_upgrade_fallback.go). */
+/** The META key in which the installer records the fallback boot entry (siderolabs/talos runtime/drop_upgrade_fallback.go). */
 export const FALLBACK_KEY = '0x06';
 
-/** The first time that the new version is ready. */
+/** Talos removes the fallback once the new version is ready. */
 function dropFallback(turn: Turn): void {
   const { [FALLBACK_KEY]: fallback, ...meta } = machineOf(turn).meta;
   if (fallback === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The networks that the ports of a machine are connected to: VLANs, subnets, gateways and resolvers that really exist. They are made to fit
- * the first config that the machine takes, so that any file can be tried; a later config that does not fit them cuts the machine off.
+ * The VLANs, subnets, gateways and resolvers that exist around a machine. They are derived from the machine's first config, so that any
+ * cluster file works. A later config that does not match them cuts the machine off.
  */
 import type { NetworkDefinition } from '../definition.ts';
 import { isInside, networkOf as subnetOf, parseCidr, parseIp } from '../../spec/ip.ts';
@@ -10,7 +10,7 @@ export interface Surroundings {
   /** Id 0 means packets without a tag. */
   readonly vlans: readonly number[];
   readonly subnets: readonly Subnet[];
-  /** Empty: nothing is known of them, and all work. */
+  /** If empty, the gateways are unknown and any gateway works. */
   readonly gateways: readonly string[];
   readonly resolvers: readonly string[];
 }
@@ -18,17 +18,17 @@ export interface Surroundings {
 interface Subnet {
   readonly cidr: string;
   readonly vlan: number;
-  /** Physical links that lead there; absent: all. */
+  /** The physical links connected to the subnet. Absent means all. */
   readonly ports?: readonly string[];
 }
 
-/** Where an address is: the physical links beneath it and the tag of its packets. */
+/** How a link attaches to the network: its physical ports and its VLAN tag. */
 export interface Attachment {
   readonly vlan: number;
   readonly ports: readonly string[];
 }
 
-/** The networks that `network` fits, with the others that are declared. */
+/** Builds surroundings that match `network`, plus any other declared networks. */
 export function surroundingsFor(network: EffectiveNetwork, others: readonly NetworkDefinition[] = []): Surroundings {
   const own = network.addresses.flatMap(({ ip, prefix, link }): readonly Subnet[] => {
     const place = network.links.find(({ name }) => name === link);
@@ -57,7 +57,7 @@ export function leadsTo({ subnets }: Surroundings, ip: string, { vlan, ports }: 
   );
 }
 
-/** Public resolvers answer every machine; a private one only in the networks of the first config. */
+/** Public resolvers always answer. A private one answers only if the first config named it. */
 export function isResolver({ resolvers }: Surroundings, address: string): boolean {
   return resolvers.includes(address) || parseIp(address)?.range() === 'unicast';
 }

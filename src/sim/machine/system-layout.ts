@@ -1,4 +1,4 @@
-/** The partitions that an install of Talos makes, UEFI with systemd-boot, by the version that installs (catalog/disks.ts). */
+/** The partitions that each Talos version's installer creates for UEFI with systemd-boot (catalog/disks.ts). */
 import { systemPartitions } from '../../catalog/disks.ts';
 import { EFI_SYSTEM, LINUX_FILESYSTEM, type NewPartition } from './disk-content.ts';
 

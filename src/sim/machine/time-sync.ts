@@ -1,4 +1,4 @@
-/** The first answer of a time server in a boot: etcd, the kubelet and trustd wait for it. */
+/** The initial time sync of a boot, which etcd, the kubelet and trustd wait for. */
 import { isContainer } from './container.ts';
 import { networkOf } from './network.ts';
 import { setService } from './services.ts';
@@ -6,7 +6,7 @@ import { logLine, machineOf, runOf, updateRun, type Turn } from './turn.ts';
 
 const WAITING = 'Waiting for time sync';
 
-/** A container has the time of its host. Once a node has had an answer, it stays in sync. */
+/** A container uses its host's clock. Once synced, a node stays in sync. */
 export function followTime(turn: Turn): void {
   const [machine, run] = [machineOf(turn), runOf(turn)];
   if (run.lacksTime === false) return;

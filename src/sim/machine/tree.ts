@@ -43,7 +43,7 @@ export function textsAt(value: unknown, ...path: readonly string[]): readonly st
   return listAt(value, ...path).filter((item): item is string => typeof item === 'string');
 }
 
-/** A map of texts; other values are written out. */
+/** Reads a map, converting its values to strings. */
 export function textMapAt(value: unknown, ...path: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(treeAt(value, ...path)).map(([key, item]) => [key, item === null ? '' : String(item)]),

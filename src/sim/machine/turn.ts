@@ -1,6 +1,6 @@
 /**
- * One turn of the simulated world: the machine whose turn it is, the time, and what the turn makes of the world. Transitions are
- * functions over a turn; the world that went in stays as it was.
+ * A turn is one step of the simulation: the acting machine, the time and the resulting world. Transitions operate on a turn, and never mutate
+ * the world that it started from.
  */
 import { IchorError } from '../../base/errors.ts';
 import type { SchematicOverlay } from '../../talos/schematic/schematic.ts';
@@ -14,7 +14,7 @@ import type { Machine, Run, TalosEventData } from './state.ts';
 
 /** State that several machines share: one etcd and the Kubernetes over it. */
 export interface ClusterState {
-  /** The key that the configs name; a second etcd under the same key has `/2` behind it. */
+  /** The cluster key from the configs. A second etcd with the same key gets the suffix `/2`. */
   readonly id: string;
   readonly name: string;
   readonly etcd: EtcdCluster;
@@ -23,7 +23,7 @@ export interface ClusterState {
 
 /** Content of an image besides Talos. */
 export interface ImageContent {
-  /** Where its name does not say it: an image that is named by its digest. */
+  /** The Talos version, for references that lack one, such as digests. */
   readonly talos?: string;
   readonly extensions?: readonly string[];
   readonly kernelArgs?: readonly string[];
@@ -32,9 +32,9 @@ export interface ImageContent {
 
 /** The result of a pull. */
 export type PulledImage =
-  /** Without content: what the world knows of the image by its name. */
+  /** If `content` is absent, the image is looked up by name in `World.images`. */
   | { readonly kind: 'there'; readonly content?: ImageContent }
-  /** `why` as the registry's client says it. */
+  /** `why` is the registry client's error text. */
   | { readonly kind: 'missing'; readonly why: string };
 
 export interface World {
@@ -50,13 +50,13 @@ export interface Turn {
   readonly name: string;
   readonly now: number;
   readonly latencies: Latencies;
-  /** Reads a config; a simulation remembers those that it has read, since every boot reads the same one again. */
+  /** Parses a config. The result is cached, since every boot reads the same config again. */
   readonly read: (text: string) => ConfigFacts;
-  /** Asks the registries; absent: every image is there. */
+  /** Pulls from the simulated registries. If absent, every image exists. */
   readonly pull?: (reference: string) => PulledImage;
   /** Streams that clients hold open over the maintenance API at this moment. */
   openStreams?: number;
-  /** The machines of `world` once this turn has changed one: a copy that no other code has yet. */
+  /** This turn's private copy of `world.machines`, created on the first change. */
   ownMachines?: Record<string, Machine>;
 }
 
@@ -69,7 +69,7 @@ export function machineOf(turn: Turn): Machine {
   return machine;
 }
 
-/** The running system; transitions that need one are only reached while there is one. */
+/** The running system. Callers must ensure that the machine is running. */
 export function runOf(turn: Turn): Run {
   const { run } = machineOf(turn);
   if (run === undefined) throw new IchorError('internal', `the simulated machine ${turn.name} is not running`);
@@ -80,7 +80,7 @@ export function updateMachine(turn: Turn, patch: Partial<Machine>): void {
   replaceMachine(turn, { ...machineOf(turn), ...patch });
 }
 
-/** A turn changes its machine dozens of times; a hundred machines are copied once. */
+/** Copies the machine map only once per turn, since a turn changes its machine dozens of times. */
 function replaceMachine(turn: Turn, machine: Machine): void {
   if (turn.ownMachines === undefined || turn.world.machines !== turn.ownMachines) {
     turn.ownMachines = { ...turn.world.machines };
@@ -102,7 +102,7 @@ export function clusterOf(turn: Turn): ClusterState | undefined {
   return clusterAround(turn.world, machineOf(turn));
 }
 
-/** The cluster whose etcd data the machine has. One without data meets the first that has a running member. */
+/** The cluster whose etcd data the machine holds. A machine without data gets the first cluster that has a running member. */
 export function clusterAround(world: World, machine: Machine): ClusterState | undefined {
   const key = machine.run?.config?.facts.clusterKey;
   if (key === undefined) return undefined;
@@ -116,7 +116,7 @@ export function clusterAround(world: World, machine: Machine): ClusterState | un
   );
 }
 
-/** More than one after more than one bootstrap. */
+/** All clusters with this key. Bootstrapping more than one node creates several. */
 export function clustersOf(world: World, key: string): readonly ClusterState[] {
   const found: ClusterState[] = [];
   for (let id = key; ; id = `${key}/${found.length + 1}`) {
@@ -162,7 +162,7 @@ export function drawHex(turn: Turn, purpose: string, bytes: number): string {
   return seededHex(turn.world.seed, draw(turn, purpose), bytes);
 }
 
-/** Into machined's own log. */
+/** Appends a line to machined's log. */
 export function logLine(turn: Turn, text: string): void {
   updateRun(turn, { log: [...runOf(turn).log, { at: machineNow(turn), text }] });
 }

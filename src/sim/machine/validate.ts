@@ -1,6 +1,6 @@
 /**
- * The one seam through which a simulated node judges a config that is sent to it: Talos' validation as `talos/validate` knows it, and
- * for what bring-up runs into the very texts that nodes send (recordings 04 and 10).
+ * Config validation on a simulated node. It uses `talos/validate`, with the exact texts of real nodes for errors that bring-up encounters
+ * (recordings 04 and 10).
  */
 import { messageOf } from '../../base/errors.ts';
 import { isEtcdKind } from '../../talos/etcd-documents.ts';
@@ -24,7 +24,7 @@ export interface ValidationContext {
 
 export type ConfigValidator = (text: string, context: ValidationContext) => Verdict;
 
-/** Talos' whole validation gives the verdict; where this file knows the text that the node sends, that is the text. */
+/** Runs Talos' full validation, and prefers a real node's error text if this file knows it. */
 export const validateConfigText: ConfigValidator = (text, context) => {
   const own = judgeOwn(text, context);
   if (own.kind === 'unreadable') return own;
@@ -118,7 +118,7 @@ function authorityErrors(type: string, facts: ConfigFacts): readonly string[] {
   return errors;
 }
 
-/** In container mode the node's own DNS has to be on: two errors of the old document, one about the whole on 1.14. */
+/** Container mode requires host DNS. Before 1.14 this gives up to two v1alpha1 errors; 1.14 gives one for the whole config. */
 function containerErrors(legacy: Tree, { mode }: ValidationContext): readonly string[] {
   if (mode !== 'container') return [];
   const dns = treeAt(legacy, 'machine', 'features', 'hostDNS');

@@ -1,4 +1,4 @@
-/** One machine at one moment with everything around it that its answers depend on. */
+/** A snapshot of one machine, with all the surrounding state that its API responses depend on. */
 import { memberOf, type EtcdMember } from '../cluster/etcd.ts';
 import { movingAddressesOf, type KubernetesNode } from '../cluster/kubernetes.ts';
 import type { Latencies } from '../latencies.ts';

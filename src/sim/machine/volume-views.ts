@@ -1,4 +1,4 @@
-/** Volumes as VolumeStatuses show them, whether the volume manager runs them, or a system in maintenance merely finds their partitions. */
+/** Volumes as VolumeStatuses show them, both under the volume manager and in maintenance mode, where partitions are only located. */
 import type { VolumeWish } from './config-volumes.ts';
 import { isContainer } from './container.ts';
 import type { Partition } from './disk-content.ts';
@@ -36,7 +36,7 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
   const meta = located(machine, 'META', 'missing');
   if (isContainer(machine)) return [meta, directory('STATE'), directory('EPHEMERAL')];
   if (!managesVolumes(machine)) {
-    // In maintenance there is no config that could ask for more (system_volumes.go); a node without its disk waits for /var.
+    // Maintenance mode has only the system volumes (system_volumes.go). On an uninstalled node, EPHEMERAL is `waiting`.
     const isInstalled = machine.installation !== undefined;
     return [
       meta,
@@ -66,7 +66,7 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
   return [meta.phase === 'located' ? { ...meta, phase: 'ready' } : meta, ...own];
 }
 
-/** The result of the last pass, unless its partition has gone since: the next pass is a moment away. */
+/** The state from the last reconciliation, or `waiting` if the partition has since been removed. */
 function stateOf(machine: Machine, { id, label }: VolumeWish): VolumeState {
   const state = machine.run?.volumes[id] ?? { phase: 'waiting' };
   if (state.disk === undefined || state.index === undefined || label === 'existing-volume') return state;
@@ -88,7 +88,7 @@ function directory(id: string): VolumeView {
 function located(machine: Machine, id: string, otherwise: 'missing' | 'waiting'): VolumeView {
   const found = findPartition(machine, id);
   const common = { id, label: 'system-volume', type: 'partition', isEncrypted: false } as const;
-  // Without a config STATE is only found when something is in it (labelVolumeMatchAndNonEmpty).
+  // Without a config, STATE is found only if it is not empty (labelVolumeMatchAndNonEmpty).
   if (found === undefined || (id === 'STATE' && found.partition.content === '')) return { ...common, phase: otherwise };
   const { disk, partition } = found;
   return {

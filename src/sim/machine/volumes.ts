@@ -37,7 +37,7 @@ export interface Found {
   readonly partition: Partition;
 }
 
-/** By GPT label, in the order in which the kernel lists the disks. */
+/** Finds a partition by GPT label, searching the disks in kernel order. */
 export function findPartition(machine: Machine, label: string): Found | undefined {
   for (const disk of presentDisks(machine)) {
     const partition = contentOf(machine, disk.name).partitions.find((candidate) => candidate.label === label);
@@ -46,7 +46,7 @@ export function findPartition(machine: Machine, label: string): Found | undefine
   return undefined;
 }
 
-/** Checks whether there is a volume to find, make or release, and does it a moment later. */
+/** Schedules a volume pass if the config or the disks have changed. */
 export function reconcileVolumes(turn: Turn): void {
   const run = runOf(turn);
   if (!managesVolumes(machineOf(turn)) || hasJob(turn, 'volumes')) return;
@@ -56,7 +56,7 @@ export function reconcileVolumes(turn: Turn): void {
   startJob(turn, 'volumes', turn.latencies.volume);
 }
 
-/** The job: one pass over all declared volumes. */
+/** Runs one pass over all declared volumes. */
 export function settleVolumes(turn: Turn): void {
   const machine = machineOf(turn);
   const run = runOf(turn);
@@ -84,7 +84,7 @@ interface Settling {
   readonly machine: Machine;
   readonly seed: Seed;
   contents: Readonly<Record<string, DiskContent>>;
-  /** Volumes of later waves wait; one that is not ready closes its own wave for those behind it as well. */
+  /** The last wave that may be provisioned. A volume that is not ready blocks the rest of its wave and all later waves. */
   openWave: number;
 }
 
@@ -130,7 +130,7 @@ function locate({ machine, contents }: Settling, wish: VolumeWish): Found | unde
   return undefined;
 }
 
-/** Into the free space directly behind it, by no less than a mebibyte. */
+/** Grows a partition into the free space directly after it, if that exceeds a mebibyte. */
 function grown(settling: Settling, wish: VolumeWish, { disk, partition }: Found): Found {
   if (!wish.grow || wish.type !== 'partition') return { disk, partition };
   const content = contentOf(settling, disk.name);
@@ -155,7 +155,7 @@ function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
     settling.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
   if (partition.content === 'luks' && wish.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
-  // The other keys of the config are written only now, with the one that opened it.
+  // The config's other keys are added only now, using the key that opened the volume.
   if (partition.content !== wanted || (wish.isEncrypted && keys.join() !== partition.keys?.join()))
     keep(
       settling,

@@ -1,10 +1,10 @@
-/** Wiping disks and partitions: what a reset, BlockDeviceWipe and the boot menu's reset entries leave behind. */
+/** Wipes disks and partitions for a reset, BlockDeviceWipe and the boot menu's reset entries. */
 import { BLANK, replacePartition, withoutPartition } from './disk-content.ts';
 import type { Installation } from './state.ts';
 import { machineOf, updateMachine, type Turn } from './turn.ts';
 import { contentOf, findPartition, type Found } from './volumes.ts';
 
-/** Nothing boots from it any more. */
+/** Wipes the system disk and META, leaving the disk unbootable. */
 export function wipeSystemDisk(turn: Turn): void {
   const { installation } = machineOf(turn);
   if (installation === undefined) return;
@@ -12,10 +12,10 @@ export function wipeSystemDisk(turn: Turn): void {
   updateMachine(turn, { meta: {} });
 }
 
-/** A reset without partitions takes these along with the system disk (GetSystemDiskPaths). The last four exist from 1.14 on. */
+/** A full reset also wipes every disk that holds one of these volumes (GetSystemDiskPaths). The last four exist since 1.14. */
 const SYSTEM_VOLUMES = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
 
-/** Kernel names. */
+/** Returns the disks' kernel names. */
 export function disksOfSystemVolumes(turn: Turn): readonly string[] {
   return SYSTEM_VOLUMES.flatMap((id) => findPartition(machineOf(turn), id)?.disk.name ?? []);
 }
@@ -30,7 +30,7 @@ export function wipeDisk(turn: Turn, disk: string): void {
 }
 
 /**
- * By volume id. Up to 1.11 a wiped partition stays as large as it was; from 1.12 on it is dropped, and is made anew by the next config
+ * Wipes partitions by volume id. Up to 1.11 a wiped partition keeps its size; since 1.12 it is deleted, and the next config recreates it
  * (siderolabs/talos pull request 12207; internal/pkg/partition/wipe.go).
  */
 export function wipePartitions(turn: Turn, labels: readonly string[], isDropped: boolean): void {

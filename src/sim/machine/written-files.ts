@@ -8,7 +8,7 @@ import { volumeViews } from './volume-views.ts';
 
 export interface WrittenFile {
   readonly path: string;
-  /** GPT UUID of the partition that it lies on. */
+  /** The GPT UUID of the partition that holds the file. */
   readonly partition: string;
 }
 
@@ -24,7 +24,7 @@ export function visibleFiles(machine: Machine): readonly string[] {
     .map(({ path }) => path);
 }
 
-/** Of the volume that is mounted nearest above the path; only /var can be written to. */
+/** The UUID of the partition mounted closest above the path. Only /var is writable. */
 function carrierOf(machine: Machine, path: string): string | undefined {
   const [nearest] = volumeViews(machine)
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))

@@ -1,4 +1,4 @@
-/** The behaviours of simulated BMCs and plugs, and their sources. No real BMC or plug was ever asked. */
+/** The behaviours of simulated BMCs and plugs, and their sources. None was checked against real hardware. */
 import type { Behaviour } from '../behaviours.ts';
 
 export const POWER_BEHAVIOURS: readonly Behaviour[] = [

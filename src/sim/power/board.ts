@@ -29,7 +29,7 @@ export function json(value: unknown, status = 200, headers = {}): DeviceReply {
 }
 
 export class Board {
-  /** False while its outlet is off. */
+  /** False while the machine's outlet is off. */
   hasMains = true;
   readonly simulation: Simulation;
   readonly #name: string;
@@ -49,7 +49,7 @@ export class Board {
     return this.machine.definition.links.map(({ mac }) => mac);
   }
 
-  /** The image in its virtual drive. */
+  /** The image in the BMC's virtual drive. */
   get media(): string | undefined {
     return this.machine.virtualMedia;
   }
@@ -67,7 +67,7 @@ export class Board {
     if (this.hasMains || !isOn) this.simulation.power(this.#name, isOn ? 'on' : 'off');
   }
 
-  /** Talos stops its pods first. */
+  /** Powers off after a delay, in which Talos stops its pods. */
   pressButton(): void {
     const { boots } = this.machine;
     this.simulation.clock.setTimer(this.simulation.latencies.stop, () => {
@@ -75,7 +75,7 @@ export class Board {
     });
   }
 
-  /** `name` is Ichor's word for the source. One that has nothing to boot is skipped, as firmware does. */
+  /** Sets a one-time boot override, by Ichor's name for the source. An unbootable source is skipped, as in real firmware. */
   chooseBoot(name: string | undefined): void {
     const sources: Readonly<Record<string, BootSource | 'setup' | false>> = {
       disk: 'disk',

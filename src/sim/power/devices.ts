@@ -13,18 +13,18 @@ export type DeviceCall =
   | { readonly kind: 'run'; readonly command: readonly string[]; readonly env: Readonly<Record<string, string>> }
   | { readonly kind: 'broadcast'; readonly hex: string };
 
-/** Resolves with undefined where nothing answers. */
+/** Resolves to undefined if no device answers. */
 export type PowerDevices = (call: DeviceCall) => Promise<DeviceReply | ProgramReply | undefined>;
 
 export interface DeviceOptions {
-  /** Machines that ask the network for a system get an answer. */
+  /** True if a boot server answers network boots. */
   readonly hasBootServer?: boolean;
   readonly redfish?: readonly RedfishHabit[];
   readonly ipmi?: readonly IpmiHabit[];
   readonly shellyGeneration?: 1 | 2;
 }
 
-/** Each node's devices are wired to the machine of its name. */
+/** Each node's devices are wired to the machine with the same name. */
 export function createPowerDevices(
   nodes: readonly NodeSpec[],
   simulation: Simulation,
@@ -36,7 +36,7 @@ export function createPowerDevices(
   const servers = new Map<string, (request: DeviceRequest) => DeviceReply | undefined>();
   const strips = new Map<string, Map<number, Socket>>();
   for (const { name, power, board } of wired) {
-    // A BMC lives on the standby power of its machine.
+    // A BMC runs on its machine's standby power.
     const onBoard = (device: HttpDevice) => (request: DeviceRequest) =>
       board.hasMains && simulation.names.includes(name) ? device(request) : undefined;
     if (power.redfish)
@@ -93,7 +93,7 @@ function keyOf({ host, port }: Pick<Device, 'host' | 'port'>): string {
 
 type Server = (request: DeviceRequest) => DeviceReply | undefined;
 
-/** Gives the BMC's one system the id that the file names, beside the systems of other nodes at the same address. */
+/** Serves the BMC's system under the id from the cluster file, alongside other nodes' systems at the same address. */
 function withSystem(others: Server | undefined, system: string | undefined, own: Server): Server {
   if (system === undefined || (system === '1' && others === undefined)) return own;
   const id = encodeURIComponent(system);

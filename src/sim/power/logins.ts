@@ -1,4 +1,4 @@
-/** How simulated devices check the one login that they know. */
+/** Basic and digest authentication for simulated devices, which accept one fixed login. */
 import { createHash } from 'node:crypto';
 import { SIMULATED_LOGIN } from '../../base/world.ts';
 import type { DeviceRequest, HttpDevice } from './board.ts';

@@ -59,7 +59,7 @@ export function createAmtDevice(board: Board): HttpDevice {
 }
 
 const NO_SESSION = 'Error: Unable to establish IPMI v2 / RMCP+ session\n';
-/** The word of `bootdev`: Ichor's word, and the second byte of the boot flags. */
+/** Maps each `bootdev` argument to Ichor's name for it and to the second byte of the boot flags. */
 const BOOT_DEVICES: Readonly<Record<string, readonly [string, string]>> = {
   pxe: ['pxe', '04'],
   disk: ['disk', '08'],
@@ -68,12 +68,12 @@ const BOOT_DEVICES: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 /**
- * `invalid-role`: it refuses a cipher suite with these words. `operator`: the user is no administrator. `supermicro`: its UEFI disk has
- * another selector. `no-sessions`: all its sessions are taken.
+ * BMC quirks. `invalid-role`: an unsupported cipher suite gives "invalid role". `operator`: the user is not an administrator. `supermicro`:
+ * the UEFI disk has a different selector. `no-sessions`: no session is free.
  */
 export type IpmiHabit = 'invalid-role' | 'operator' | 'supermicro' | 'no-sessions';
 
-/** Against a BMC that has only cipher suite 3. `board` undefined: nothing is at that address. */
+/** Simulates ipmitool against a BMC that supports only cipher suite 3. `board` is undefined if no BMC has that address. */
 export function runIpmitool(
   board: Board | undefined,
   args: readonly string[],
@@ -124,7 +124,7 @@ function answerIpmi(board: Board, [first, second, word = '']: readonly string[])
   return prints(`Chassis Power Control: ${{ on: 'Up/On', off: 'Down/Off' }[word] ?? 'Soft'}`);
 }
 
-/** The user's programs are never run: this does what they promise. */
+/** Simulates the effect of a user's power command without running it. */
 export function runOwnCommand(
   board: Board,
   { ICHOR_POWER: verb, ICHOR_BOOT: source }: Readonly<Record<string, string>>,

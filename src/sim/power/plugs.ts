@@ -1,4 +1,7 @@
-/** Simulated plugs, each with a meter. The machine loses its power with the outlet, and starts with it only if its firmware is set so. */
+/**
+ * Simulated smart plugs with power meters. Switching an outlet off cuts the machine's power; switching it on starts the machine only with
+ * `acRestore`.
+ */
 import { SIMULATED_LOGIN } from '../../base/world.ts';
 import { json, type Board, type DeviceReply, type HttpDevice } from './board.ts';
 import { withBasic, withDigest } from './logins.ts';
@@ -6,13 +9,13 @@ import { withBasic, withDigest } from './logins.ts';
 export interface Socket {
   readonly board: Board;
   readonly acRestore: boolean;
-  /** What the machine draws while it runs. */
+  /** The machine's power draw while running. */
   readonly watts: number;
 }
 
 export interface Strip {
   readonly mac: string;
-  /** By the number of the outlet. */
+  /** Sockets by outlet number. */
   readonly outlets: ReadonlyMap<number, Socket>;
 }
 
@@ -65,7 +68,7 @@ export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
     const socket = outlets.get(Number(index));
     if (word === 'Power' && socket !== undefined && argument !== '') setOutlet(socket, argument === 'On');
     if (later.length > 0) schedule(later, word === 'Delay' ? Number(argument) * 100 : 0);
-    // Any other command ends the delay that the backlog is in.
+    // Any other command cuts the backlog's current delay short.
     else if (backlog !== undefined) schedule(backlog.commands, 200);
     if (command === 'Status 5') return { StatusNET: { Mac: mac.toUpperCase().replaceAll(/..(?!$)/g, '$&:') } };
     if (command === 'Status 10') {

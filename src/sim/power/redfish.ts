@@ -1,19 +1,19 @@
-/** A simulated BMC with Redfish. Its habits are those that clients of real ones work around. */
+/** A simulated Redfish BMC, with the quirks that clients of real BMCs work around. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { json, type Board, type DeviceReply, type DeviceRequest, type HttpDevice } from './board.ts';
 import { withBasic } from './logins.ts';
 
 /**
- * `weak-etag`: it gives a weak ETag, and takes only the strong one. `tasks`: a reset answers 202. `ami`: the boot override is written to `/SD`.
- * `supermicro`: the virtual drive is `UsbCd`, and the mode must be sent. `ilo`: no mode, and no override for a minute after the start.
- * `xcc`: media by PATCH. `blades`: two systems. `deaf`: it accepts every order and does nothing.
- * `dell`: the serial number is in `SKU`, and there is no target `Usb`.
+ * BMC quirks. `weak-etag`: sends a weak ETag but accepts only the strong one. `tasks`: a reset answers 202. `ami`: the boot override is
+ * written to `/SD`. `supermicro`: the virtual drive is `UsbCd`, and the boot mode is required. `ilo`: rejects a boot mode, and any override
+ * for a minute after power-on. `xcc`: media is inserted by PATCH. `blades`: has two systems. `deaf`: accepts every command and does nothing.
+ * `dell`: the serial number is in `SKU`, and there is no `Usb` target.
  */
 export type RedfishHabit = 'weak-etag' | 'tasks' | 'ami' | 'supermicro' | 'ilo' | 'xcc' | 'blades' | 'deaf' | 'dell';
 
 const SYSTEM = '/redfish/v1/Systems/1';
 const DRIVE = '/redfish/v1/Managers/1/VirtualMedia/2';
-/** A BMC shows a new power state late. */
+/** The delay before a BMC reports a new power state. */
 const LAG_MS = 3_000;
 const POST_MS = 60_000;
 const DONE: DeviceReply = { status: 204, headers: {}, body: '' };

@@ -5,7 +5,7 @@ import { VM_ROUTES, whyNotRead, type Route } from './vm-api.ts';
 
 export interface ApiRequest {
   readonly method: string;
-  /** Below `/api2/json`. */
+  /** The path below `/api2/json`. */
   readonly path: string;
   readonly form?: string;
   readonly authorization?: string | undefined;
@@ -31,7 +31,7 @@ const ROUTES: readonly Route[] = [
   { name: 'task', method: 'GET', path: '/nodes/:node/tasks/:upid/status', answer: task },
 ];
 
-/** The call's name, and its answer when it is carried out. */
+/** Resolves a request to the call's name and a function that executes it. */
 export function routeOf({ method, path, form = '', authorization }: ApiRequest): {
   readonly name: string;
   answer(state: ProxmoxState): ApiReply;
@@ -84,7 +84,7 @@ function whyNoNode({ definition, offlineHosts }: ProxmoxState, { node }: Paramet
       );
 }
 
-/** The privileges that making machines needs, from those of an administrator. */
+/** The privileges needed to create VMs, a subset of an administrator's. */
 const PRIVILEGES = [
   ...['Allocate', 'Audit', 'PowerMgmt'].map((word) => `VM.${word}`),
   ...['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options'].map((word) => `VM.Config.${word}`),

@@ -1,4 +1,4 @@
-/** The behaviours of the simulated Proxmox VE, and their sources. None of them was recorded: no real host was ever asked. */
+/** The behaviours of the simulated Proxmox VE, and their sources. None was recorded from a real host. */
 import type { Behaviour } from '../behaviours.ts';
 
 export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
@@ -71,9 +71,9 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'proxmox-storages',
-    what: 'Storages are those that the spec names, and take what it wants of them, without limit.',
+    what: 'Every storage that the spec names exists, accepts the needed content types and has unlimited space.',
     mark: 'assumed',
-    source: 'nobody has looked at yours: the first real run checks them before it makes anything',
+    source: 'your storages are not inspected; the first real run checks them before it creates anything',
   },
   {
     name: 'proxmox-cloud-init',

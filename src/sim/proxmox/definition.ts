@@ -2,13 +2,13 @@
 import type { BootImage, DeviceDefinition, InitialAddress } from '../definition.ts';
 
 export interface ProxmoxDefinition {
-  /** Where clients find its API. */
+  /** The address of the API. */
   readonly host: string;
   readonly port: number;
-  /** Names of its hosts, which it calls nodes. */
+  /** The names of the hosts, which Proxmox calls nodes. */
   readonly nodes: readonly string[];
   readonly storages: readonly SimulatedStorage[];
-  /** Machines that exist from the start. `isRunning` is for guests that are no simulated machines. */
+  /** VMs that exist from the start. `isRunning` is for guests that are not simulated machines. */
   readonly machines?: readonly {
     readonly vmid: number;
     readonly node: string;
@@ -21,7 +21,7 @@ export interface ProxmoxDefinition {
   readonly version?: string;
   /** The token has its rights on VMs only through their pool. */
   readonly isPoolToken?: boolean;
-  /** Of each host; absent: enough. */
+  /** The memory of each host. Unlimited if absent. */
   readonly memoryBytes?: number;
   /** Resource mappings, and the hosts that have their devices. */
   readonly mappings?: readonly {
@@ -35,11 +35,11 @@ export interface ProxmoxDefinition {
   readonly isConnected?: (bridge: string, tag: string | undefined) => boolean;
   /** The MTU of each bridge that the hosts have. Absent: any bridge exists, and takes any MTU. */
   readonly bridges?: Readonly<Record<string, number>>;
-  /** Volumes that their storage fails to delete. */
+  /** Volumes whose deletion fails. */
   readonly stuckVolumes?: readonly string[];
-  /** How long its tasks take, in milliseconds of the world's time. */
+  /** Task durations in simulated milliseconds. */
   readonly takesMs?: Partial<Readonly<Record<'create' | 'start' | 'download', number>>>;
-  /** The image that an Image Factory has at an address; undefined: none. */
+  /** The Image Factory image at a URL, if any. */
   readonly isoAt: (url: string) => SimulatedIso | undefined;
   /** The address that the DHCP server of the network gives a card. */
   readonly leaseOf: (mac: string) => InitialAddress;
@@ -53,9 +53,9 @@ export interface SimulatedStorage {
 
 export interface SimulatedIso {
   readonly sizeBytes: number;
-  /** Absent: it is no image, even if its name looks like one. */
+  /** Absent if the file is not bootable, whatever its name suggests. */
   readonly boots?: BootImage & { readonly platform: string; readonly arch: 'amd64' | 'arm64' };
 }
 
-/** As the API reads them back: flat, all text. */
+/** VM options as the API returns them: a flat map of strings. */
 export type VmConfig = Readonly<Record<string, string>>;

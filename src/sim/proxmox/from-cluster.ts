@@ -1,7 +1,4 @@
-/**
- * The Proxmox clusters of a spec, with the storages that it names and no machine made yet. Machines that Ichor is to make do not exist at
- * the start.
- */
+/** Builds the Proxmox clusters for a spec, with the storages that it names. The VMs that Ichor is to create do not exist yet. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { MachineDefinition } from '../definition.ts';
@@ -11,16 +8,16 @@ import type { PulledImage } from '../machine/turn.ts';
 
 export interface SimulatedClusterOptions extends MachinesOptions {
   readonly imageOf: (node: NodeSpec) => NodeImage;
-  /** Address at the Image Factory of the ISO that the node's machine boots. */
+  /** The Image Factory URL of the node's ISO. */
   readonly isoOf: (node: NodeSpec) => string;
-  /** Whether that factory has the image; absent: it has all. */
+  /** Whether the factory has the image. If absent, every image exists. */
   readonly hasImage?: (url: string) => boolean;
-  /** For an image that the file named only after the start: the installer of the same schematic tells what is in it. */
+  /** Resolves images added to the cluster file after startup, through the installer with the same schematic. */
   readonly pull?: (reference: string) => PulledImage;
 }
 
 export interface TwinParts {
-  /** There, and switched on. */
+  /** The machines that exist and are powered on from the start. */
   readonly machines: readonly MachineDefinition[];
   readonly proxmox: readonly ProxmoxDefinition[];
 }
@@ -81,12 +78,12 @@ function proxmoxAt(
   };
 }
 
-/** A size that Talos' ISOs have, more or less. */
+/** The approximate size of a Talos ISO. */
 const ISO_BYTES = 300_000_000;
 
 function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): SimulatedIso {
   const { schematicId, extensions, kernelArgs } = imageOf(node);
-  // META makes it another schematic, which a node from a disk image goes on reporting.
+  // META values change the schematic id, and a node installed from a disk image keeps reporting that id.
   const own = node.meta && { meta: node.meta, schematic: isoOf(node).split('/').at(-3) ?? '' };
   return {
     sizeBytes: ISO_BYTES,

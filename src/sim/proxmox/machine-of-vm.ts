@@ -1,4 +1,4 @@
-/** The simulated machine that a virtual machine of Proxmox is: its hardware by the config alone, so that what was not asked for is not there. */
+/** Builds the simulated machine for a Proxmox VM. It has only the hardware that the VM's config specifies. */
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from '../definition.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
 import { sizeOf, wordOf } from './vm-config.ts';
@@ -6,11 +6,11 @@ import { sizeOf, wordOf } from './vm-config.ts';
 const MIB = 2 ** 20;
 
 export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected' | 'version'> {
-  /** What lies in its drive. */
+  /** The ISO in the VM's CD drive. */
   readonly iso: SimulatedIso | undefined;
-  /** The image that its system disk was copied from. */
+  /** The image that the system disk was imported from. */
   readonly imported: SimulatedIso | undefined;
-  /** Kernel names of its disks, by volume. */
+  /** The disks' kernel names, by volume. */
   readonly names: ReadonlyMap<string, string>;
 }
 
@@ -60,7 +60,7 @@ export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition
   };
 }
 
-/** Talos needs x86-64-v2, and an unsigned image no Secure Boot with Microsoft's keys. */
+/** Talos needs an x86-64-v2 CPU, and an unsigned image cannot boot under Secure Boot with Microsoft's keys. */
 function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
   const hasOldProcessor = /^(kvm64|qemu64|kvm32|qemu32)$/.test(wordOf(config['cpu']) ?? 'kvm64');
   const hasForeignKeys = config['bios'] === 'ovmf' && wordOf(config['efidisk0'], 'pre-enrolled-keys') === '1';
@@ -108,7 +108,7 @@ function identityOf(key: string, drive: string | undefined, version = '9'): Part
   return { links: [`/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${id}`] };
 }
 
-/** Of the cloud-init drive, which only the nocloud image reads (Talos' nocloud.go; Proxmox' Cloudinit.pm). */
+/** The address from the cloud-init drive, which only the nocloud image reads (Talos' nocloud.go; Proxmox' Cloudinit.pm). */
 function addressOf(config: VmConfig, platform: string, index: number): InitialAddress | undefined {
   const hasDrive = Object.values(config).some((value) => value.includes('-cloudinit,'));
   const [ip, prefix] = (wordOf(config[`ipconfig${index}`], 'ip') ?? '').split('/');

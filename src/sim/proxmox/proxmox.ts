@@ -1,4 +1,4 @@
-/** A simulated Proxmox VE cluster whose virtual machines are simulated machines. Both of its transports, in process and over a socket, ask `answer`. */
+/** A simulated Proxmox VE cluster whose VMs are simulated machines. Both the in-process and the socket transport call `answer`. */
 import { sleep } from '../../base/system.ts';
 import type { CallFault } from '../faults.ts';
 import type { Simulation } from '../simulation.ts';
@@ -9,14 +9,14 @@ import { ProxmoxState } from './state.ts';
 
 export interface SimulatedProxmox {
   readonly definition: ProxmoxDefinition;
-  /** Rejects with Node's code where a socket would break; a silent server never settles. */
+  /** Rejects with Node's error code for a broken connection. Never settles if the server is silent. */
   answer(request: ApiRequest): Promise<ApiReply>;
   /** Takes a host down. Its VMs under HA start on another one. */
   failHost(host: string): void;
   close(): void;
 }
 
-/** The machine of its calls in fault scripts and counts: `proxmox create`. */
+/** The machine name under which Proxmox calls appear in fault scripts and call counts, as in `proxmox create`. */
 const NAME = 'proxmox';
 
 export function createSimulatedProxmox(definition: ProxmoxDefinition, simulation: Simulation): SimulatedProxmox {

@@ -6,7 +6,7 @@ import { machineOf, updateMachine, type Turn } from '../machine/turn.ts';
 import { wipeDisk, wipeSystemDisk } from '../machine/wipe.ts';
 import { currentDiskName } from '../machine/disk-names.ts';
 
-/** `lost`: kernel names of the disks whose volumes it has lost. */
+/** `lost` lists the kernel names of disks whose volumes were detached. */
 export function refit(turn: Turn, defined: MachineDefinition, lost: readonly string[]): void {
   const current = (name: string): string => currentDiskName(machineOf(turn), name);
   const definition = { ...defined, disks: defined.disks.map((disk) => ({ ...disk, name: current(disk.name) })) };
@@ -21,7 +21,7 @@ export function refit(turn: Turn, defined: MachineDefinition, lost: readonly str
   if (definition.media !== undefined) knowImage(turn, definition.media);
 }
 
-/** A disk image is an installed Talos without a config. It makes EPHEMERAL when it gets one. */
+/** A disk image is an installed Talos without a config. EPHEMERAL is created once a config arrives. */
 export function copyImage(turn: Turn, definedName: string, image: BootImage): void {
   const name = currentDiskName(machineOf(turn), definedName);
   const { definition, contents } = machineOf(turn);

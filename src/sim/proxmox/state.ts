@@ -1,4 +1,4 @@
-/** The state of a simulated Proxmox cluster: machines, volumes and tasks, changed by its own work as time goes by. */
+/** The state of a simulated Proxmox cluster: VMs, volumes, and the tasks that change them over time. */
 import { seededUuid } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
@@ -6,7 +6,7 @@ import { diskNames, machineOfVm } from './machine-of-vm.ts';
 import { copyImage, refit } from './refit.ts';
 import { DRIVE, isHotPlugged, ownVolumes, storedOptions, whyNotPlugged, wordOf } from './vm-config.ts';
 
-/** None was measured. */
+/** Task durations. All are estimates, not measurements. */
 const DEFAULT_TAKES_MS = {
   create: 4_000,
   start: 1_500,
@@ -19,7 +19,7 @@ const DEFAULT_TAKES_MS = {
 export interface Vm {
   readonly vmid: number;
   node: string;
-  /** Of its simulated machine. */
+  /** The name of the VM's simulated machine. */
   readonly name: string;
   readonly config: Record<string, string>;
   /** Values that wait for the next start; null deletes. */
@@ -29,16 +29,16 @@ export interface Vm {
   /** The id of its replication job: `301-0`. */
   replicationJob?: string;
   lock?: string | undefined;
-  /** The state that HA keeps it in. */
+  /** The state that HA enforces. */
   ha?: 'started' | 'stopped';
-  /** It runs, and is no simulated machine. */
+  /** True for a running guest that is not a simulated machine. */
   readonly isRunning?: boolean;
   /** Kernel names of its disks, by volume. */
   disks: ReadonlyMap<string, string>;
 }
 
 interface Task {
-  /** Absent while it runs. */
+  /** The exit status. Absent while the task runs. */
   exit?: string;
 }
 
@@ -73,7 +73,7 @@ export class ProxmoxState {
     this.#timers.add(simulation.onChange(() => this.#wakeHa()));
   }
 
-  /** Running tasks never end. */
+  /** Cancels all timers, so running tasks never finish. */
   close(): void {
     for (const cancel of this.#timers) cancel();
   }
@@ -90,7 +90,7 @@ export class ProxmoxState {
     return isRunning ?? this.#simulation.world().machines[name]?.power === true;
   }
 
-  /** Disks of VMs. */
+  /** All VM disk volumes, including those that a destroy left behind. */
   volumes(): readonly string[] {
     const owned = this.vms().flatMap(({ vmid, config, pending }) => [
       ...ownVolumes(vmid, config),
@@ -103,7 +103,7 @@ export class ProxmoxState {
     return this.#tasks.get(upid);
   }
 
-  /** The id is taken at once; disks come with time, and until then the machine is locked. */
+  /** The VM id is reserved at once, and the VM stays locked until its disks are created. */
   create(node: string, vmid: number, form: VmConfig): string {
     const uuid = seededUuid(this.#simulation.world().seed, `proxmox/${vmid}`);
     const config = { smbios1: `uuid=${uuid}`, ...this.#allocate(vmid, form) };
@@ -193,7 +193,7 @@ export class ProxmoxState {
     return stored;
   }
 
-  /** A volume that loses its key stays as `unusedN`, if the VM owns it. Deleting that key deletes it. */
+  /** A detached volume that the VM owns becomes `unusedN`. Deleting that key deletes the volume. */
   #applyPending(vm: Vm): void {
     const { config, pending } = vm;
     for (const [key, value] of Object.entries(pending)) {
@@ -228,7 +228,7 @@ export class ProxmoxState {
     return 'OK';
   }
 
-  /** The simulated machine comes with the first start. */
+  /** Updates the simulated machine's hardware. The machine is created at the VM's first start. */
   #refit(vm: Vm, isStarting = false): void {
     const isThere = this.#simulation.names.includes(vm.name);
     if (!isThere && !isStarting) return;

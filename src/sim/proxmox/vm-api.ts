@@ -8,7 +8,7 @@ export interface Route {
   /** The name of the call in fault scripts and counts. */
   readonly name: string;
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** `:name` matches one part. */
+  /** `:name` matches one path segment. */
   readonly path: string;
   answer(state: ProxmoxState, parameters: Parameters): ApiReply;
 }

@@ -1,12 +1,12 @@
 /**
- * The options of a virtual machine: which there are, and what Proxmox makes of them when it stores them (qemu-server API2/Qemu.pm,
- * QemuServer.pm). Unknown ones are refused, as its schema does.
+ * The known VM options, and how Proxmox normalises them when storing (qemu-server API2/Qemu.pm, QemuServer.pm). Unknown options are rejected,
+ * as by the real schema.
  */
 import type { VmConfig } from './definition.ts';
 
 const OPTIONS =
   /^(name|description|tags|ostype|machine|bios|efidisk0|tpmstate0|cpu|cores|sockets|numa|memory|balloon|scsihw|(scsi|virtio|sata|ide|net|ipconfig|serial|hostpci|usb)\d+|nameserver|searchdomain|boot|smbios1|agent|onboot|protection|vga|rng0|hotplug|startup)$/;
-/** Of a call, not of the machine. */
+/** Request parameters that are not VM options. */
 const OF_CALL = ['vmid', 'pool', 'storage', 'start', 'unique', 'bwlimit', 'digest', 'delete', 'revert'];
 
 export function unknownOptions(form: VmConfig): readonly string[] {
@@ -42,7 +42,7 @@ export function storedOptions(vmid: number, form: VmConfig, taken: readonly stri
   return Object.fromEntries(stored);
 }
 
-/** The volumes that the VM owns, by the number in their names. */
+/** The volumes that the VM owns, identified by the VM id in their names. */
 export function ownVolumes(vmid: number, options: Readonly<Record<string, string | null>>): readonly string[] {
   const volumes = Object.entries(options).flatMap(([key, value]) =>
     DRIVE.test(key) ? (wordOf(value ?? '') ?? []) : [],
@@ -83,7 +83,7 @@ function volumeFirst(left: string, right: string): number {
   return hasKey || (left < right ? -1 : 1);
 }
 
-/** `virtio=02:…,bridge=vmbr0`: the value of a key, or the first word that has none. */
+/** Reads a property string such as `virtio=02:…,bridge=vmbr0`. Returns the value of `key`, or without `key` the first bare value. */
 export function wordOf(value: string | undefined, key?: string): string | undefined {
   const words = (value ?? '').split(',');
   if (key === undefined) return words.find((word) => !word.includes('='));

@@ -1,4 +1,4 @@
-/** One HTTP request as Talos makes it: over TLS it trusts the usual authorities and those of its own config. */
+/** Sends an HTTP request as Talos does, trusting the standard CAs plus those in the machine's config. */
 import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { rootCertificates } from 'node:tls';
@@ -8,7 +8,7 @@ export interface Question {
   /** Sent as a form by POST; absent: GET. */
   readonly form?: URLSearchParams;
   readonly authorization?: string;
-  /** PEM. */
+  /** Additional trusted CAs, as PEM. */
   readonly trusted: readonly string[];
   readonly signal: AbortSignal;
 }

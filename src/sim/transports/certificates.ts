@@ -1,4 +1,4 @@
-/** The certificates that simulated machines show: the API's in maintenance and secured, and kube-apiserver's. */
+/** The server certificates of simulated machines: the maintenance API, the secured API and kube-apiserver. */
 import { createAuthority } from '../../pki/authority.ts';
 import { issueServerCertificate } from '../../pki/issue.ts';
 import type { PemPair } from '../../pki/pem.ts';
@@ -14,7 +14,7 @@ export interface ServerIdentity {
   readonly clientAuthorities?: readonly string[];
 }
 
-/** A leaf of an unnamed authority that is thrown away. */
+/** A leaf certificate from an unnamed, throwaway CA. */
 export async function maintenanceIdentity(view: RunningView, now: Date): Promise<ServerIdentity> {
   const authority = await createAuthority({ algorithm: 'ed25519', now, random: systemRandom });
   const pair = await issueServerCertificate(authority, {
@@ -27,7 +27,7 @@ export async function maintenanceIdentity(view: RunningView, now: Date): Promise
   return { pair };
 }
 
-/** Signed by the config's own authority, with exactly the names that this minor puts in. */
+/** A certificate signed by the config's CA, with exactly the names that this Talos minor includes. */
 export async function secureIdentity(view: RunningView, authority: PemPair, now: Date): Promise<ServerIdentity> {
   const facts = view.run.config?.facts;
   const fqdn = view.network.domain === '' ? view.network.hostname : `${view.network.hostname}.${view.network.domain}`;
@@ -54,7 +54,7 @@ export async function secureIdentity(view: RunningView, authority: PemPair, now:
   };
 }
 
-/** kube-apiserver's: its service names, the endpoint, the node, the VIP and what the config adds. */
+/** kube-apiserver's certificate. It covers the service names, the endpoint, the node, the VIP and the config's extra names. */
 export async function kubernetesIdentity(view: RunningView, now: Date): Promise<ServerIdentity | undefined> {
   const facts = view.run.config?.facts;
   const secrets = view.run.following['kube-apiserver']?.secrets;

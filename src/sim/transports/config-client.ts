@@ -1,6 +1,6 @@
 /**
- * How Talos fetches the config that `talos.config` names: with a token where the kernel was told how to get one, and with Talos' own patience
- * (siderolabs/talos platform/metal/metal.go, pkg/download/download.go).
+ * Downloads the config in `talos.config` as Talos does, with its retries and, if configured, an OAuth token (siderolabs/talos
+ * platform/metal/metal.go, pkg/download/download.go).
  */
 import { sleep, type Clock } from '../../base/system.ts';
 import { argumentOf } from '../machine/acquire.ts';
@@ -21,7 +21,7 @@ export interface ConfigErrand {
 
 const TIMEOUT_MS = 3 * 3_600_000;
 
-/** The body, empty where the server has none; rejects where Talos begins from the top again. */
+/** Returns the response body, which is empty if the server has no config. Rejects on errors that make Talos start over. */
 export async function fetchConfig(errand: ConfigErrand): Promise<string> {
   const { commandLine, variables } = errand;
   const address = argumentOf(commandLine, 'talos.config') ?? '';

@@ -1,4 +1,4 @@
-/** Lets each machine that wants its config from a server ask for it, as long as that boot of it lasts. */
+/** Runs the config download for each machine that needs one, and cancels it when that boot ends. */
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/system.ts';
 import { commandLineOf, takeDownloaded } from '../machine/acquire.ts';
@@ -11,13 +11,13 @@ import type { UrlVariables } from './config-url.ts';
 
 export interface ConfigFetchOptions {
   readonly simulation: Simulation;
-  /** False: a simulated machine has no business there. */
+  /** Whether simulated machines may contact this host. */
   mayAsk(host: string): boolean;
-  /** Told of every line on a machine's console that is about its config. */
+  /** Receives each console line about a machine's config. */
   onConsole(machine: string, line: string): void;
 }
 
-/** Returns the function that ends it. */
+/** Returns a function that stops all downloads. */
 export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptions): () => void {
   const errands = new Map<string, { readonly bootId: string; readonly controller: AbortController }>();
   const look = (): void => {
@@ -54,7 +54,7 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
 
 type Errand = Pick<ConfigErrand, 'signal' | 'ask' | 'print'>;
 
-/** A controller that failed is started again after half a second, then later each time, up to a minute (siderolabs' cosi-project/runtime). */
+/** A failed controller restarts with a backoff from half a second to a minute (siderolabs' cosi-project/runtime). */
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 60_000;
 

@@ -1,4 +1,4 @@
-/** Variables in `talos.config`: in values of its query, and nowhere else (siderolabs/talos platform/metal/url). */
+/** Expands variables in the `talos.config` URL. Talos does so only in query values (siderolabs/talos platform/metal/url). */
 
 /** `uuid`, `serial`, `mac`, `hostname`, `code`; absent where the machine has none. */
 export type UrlVariables = Readonly<Record<string, string | undefined>>;
@@ -20,7 +20,7 @@ export function populateUrl(address: string, variables: UrlVariables): string {
   return url.href;
 }
 
-/** The old way to ask for it: `?uuid=`. */
+/** The legacy way to request the UUID is an empty `?uuid=`. */
 function isEmptyUuid(name: string, value: string): boolean {
   return name === 'uuid' && value.trim() === '';
 }

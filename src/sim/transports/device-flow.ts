@@ -1,6 +1,6 @@
 /**
- * The machine's side of RFC 8628: a code on its console, then questions until somebody has approved (siderolabs/talos platform/metal/oauth2,
- * over golang.org/x/oauth2 0.36).
+ * The machine's side of RFC 8628: it shows a code on its console and polls until approved (siderolabs/talos platform/metal/oauth2, using
+ * golang.org/x/oauth2 0.36).
  */
 import { sleep } from '../../base/system.ts';
 import { argumentOf, argumentsOf } from '../machine/acquire.ts';
@@ -8,7 +8,7 @@ import type { ConfigErrand } from './config-client.ts';
 
 const DEFAULT_INTERVAL_S = 5;
 
-/** The token to fetch the config with; rejects where Talos begins from the top again. */
+/** Returns the token for the config download. Rejects on errors that make Talos start over. */
 export async function authorizeDevice(errand: ConfigErrand, address: string, clientId: string): Promise<string> {
   const { commandLine, clock, signal, trusted, variables, ask, print } = errand;
   const endpoint = (key: string, path: string): string => {
@@ -33,10 +33,10 @@ export async function authorizeDevice(errand: ConfigErrand, address: string, cli
   let intervalS = Number(flow.interval) || DEFAULT_INTERVAL_S;
   for (;;) {
     await sleep(clock, intervalS * 1000, signal);
-    // A code that ran out is a timeout, after which the flow begins anew by itself.
+    // An expired code restarts the flow.
     if (clock.now() >= end) return authorizeDevice(errand, address, clientId);
     const question = { url: endpoint('token_url', '/token'), form: poll, trusted, signal };
-    // As long as no way of naming the client has worked, both are tried each time (x/oauth2 internal/token.go).
+    // Until one client authentication style has worked, Go tries both on every poll (x/oauth2 internal/token.go).
     let reply = await ask({ ...question, authorization: basic });
     if (reply.status > 299) reply = await ask(question);
     const answer = JSON.parse(reply.body);

@@ -1,7 +1,7 @@
 /**
- * Calls service implementations in this process. Each side gets messages with the fields of the schema and nothing else; they are not
- * encoded, which took a third of the time of a call. Connect's own in-memory transport sends each call through a pipeline of async generators, headers
- * and linked abort signals; it serves the few calls that send a stream.
+ * Calls service implementations directly in this process. Messages are normalised to their schema but not encoded, which saves a third of a
+ * call's time. Connect's in-memory transport is slower (async generators, headers, linked abort signals) and is used only for client-streaming
+ * calls.
  */
 import { create, isMessage, type DescMessage } from '@bufbuild/protobuf';
 import type { MessageInitShape, MessageShape } from '@bufbuild/protobuf';
@@ -54,7 +54,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
       const replies = async function* (): AsyncGenerator<MessageShape<typeof output>> {
         try {
           const messages = await call.unlessLeft(open);
-          // Clients never say that they leave a stream; their signal does. What is left between two messages still has to clean up.
+          // Clients leave a stream only by aborting their signal. A generator suspended between messages must still clean up.
           call.onLeft = () => void messages.return?.().catch(() => undefined);
           for (;;) {
             const next = await call.unlessLeft(() => messages.next());
@@ -77,9 +77,9 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
   };
 }
 
-/** One call until it has ended, or the caller has left. */
+/** Tracks one call until it ends or the caller aborts. */
 class Call {
-  /** The caller's own, which the method gets too: making a signal takes as long as a small call. */
+  /** The caller's signal is passed on as is, because creating a new one costs as much as a small call. */
   readonly signal: AbortSignal;
   /** Cleans up when the caller has left or the call has ended. */
   onLeft: () => void = () => undefined;
@@ -90,7 +90,7 @@ class Call {
     signal.addEventListener('abort', this.#leave, { once: true });
   }
 
-  /** The answer of the method; a caller that leaves does not wait for it. */
+  /** Resolves with the method's result, or rejects as soon as the caller aborts. */
   unlessLeft<T>(ask: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#reject = reject;

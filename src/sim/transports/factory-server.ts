@@ -1,4 +1,4 @@
-/** The Image Factories of a world on one loopback socket, in plain HTTP; `x-forwarded-host` says which of them is meant. */
+/** Serves all simulated Image Factories over plain HTTP on one loopback socket. `x-forwarded-host` selects the factory. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { getRequestListener } from '@hono/node-server';

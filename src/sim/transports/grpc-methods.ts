@@ -7,7 +7,7 @@ import {
   type MethodImplSpec,
 } from '@connectrpc/connect';
 
-/** By `/package.Service/Method`. */
+/** The methods, keyed by `/package.Service/Method`. */
 export function methodsOf(routes: (router: ConnectRouter) => void): ReadonlyMap<string, MethodImplSpec> {
   const methods = new Map<string, MethodImplSpec>();
   const router: ConnectRouter = {
@@ -25,7 +25,7 @@ export function methodsOf(routes: (router: ConnectRouter) => void): ReadonlyMap<
 
 export interface Arrival {
   readonly path: string;
-  /** Asked for once, and only by methods that look at it. */
+  /** Evaluated lazily, at most once. */
   readonly metadata: () => Headers;
   readonly values: ContextValues;
   readonly signal: AbortSignal;

@@ -29,7 +29,7 @@ export interface GrpcServerOptions {
   readonly maxMessageBytes: number;
 }
 
-/** Answers a stream of a connection. */
+/** Handles one HTTP/2 stream. */
 export type GrpcHandler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, values: ContextValues) => void;
 
 export function createGrpcHandler({ routes, maxMessageBytes }: GrpcServerOptions): GrpcHandler {
@@ -90,7 +90,7 @@ async function answer(spec: MethodImplSpec, exchange: Exchange): Promise<void> {
   }
 }
 
-/** Flag, length, message. */
+/** A gRPC frame starts with a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5;
 
 /** The whole request of a method that takes one message. */
@@ -120,7 +120,7 @@ async function onlyMessage(
   return fromBinary(schema, request.subarray(PREFIX_BYTES));
 }
 
-/** Undefined while the prefix has not come. */
+/** Undefined until the whole prefix has arrived. */
 function lengthOfFrame(bytes: Buffer, maxMessageBytes: number): number | undefined {
   if (bytes.length < PREFIX_BYTES) return undefined;
   if (bytes.readUInt8(0) !== 0) throw new ConnectError('compressed requests are not served', Code.Unimplemented);
@@ -149,14 +149,14 @@ async function* messagesOf(
 }
 
 async function* chunksOf(stream: ServerHttp2Stream): AsyncGenerator<Buffer> {
-  // The answer goes on after the request was read: leaving this loop must not end the stream.
+  // Leaving this loop must not destroy the stream, which is still needed for the response.
   for await (const chunk of stream.iterator({ destroyOnReturn: false })) yield Buffer.from(chunk);
 }
 
 const HEAD = { ':status': 200, 'content-type': 'application/grpc+proto' };
 const BATCH_BYTES = 16 * 2 ** 10;
 
-/** A resource that has not changed is answered with the same object. */
+/** Caches encoded frames by message object, since an unchanged resource yields the same object. */
 const frames = new WeakMap<object, Buffer>();
 
 function frameOf<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Buffer {
@@ -259,7 +259,7 @@ interface Life {
   end(): void;
 }
 
-/** The signal aborts when the client is gone, or its deadline is over, before the call has ended. */
+/** Creates a signal that aborts if the client disconnects or its deadline passes during the call. */
 function lifeOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Life {
   const controller = new AbortController();
   const timeoutMs = timeoutOf(headers['grpc-timeout']);
@@ -283,7 +283,7 @@ function lifeOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Life {
 
 const UNITS_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Timers take at most 24 days; no wait is longer. */
+/** The longest delay that Node's timers accept, about 24 days. */
 const LONGEST_MS = 2 ** 31 - 1;
 
 function timeoutOf(header: string | readonly string[] | undefined): number | undefined {
@@ -298,7 +298,7 @@ function statusOf(reason: unknown, signal: AbortSignal): ConnectError {
 }
 
 const OF_PROTOCOL: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent']);
-/** Of nearly all calls. */
+/** Shared empty headers, since nearly all calls have no metadata. */
 let noMetadata: Headers | undefined;
 
 /** Several values of one key are joined as fetch does, which is how Connect's handlers see them. */

@@ -38,11 +38,14 @@ export interface KubernetesRequest {
 }
 
 export interface InProcessNetwork {
-  /** A transport to the Talos API at this address now, or the error that a connection would give. `sparesOpen`: open connections stay. */
+  /**
+   * A transport to the Talos API at this address, or the error that connecting would give. An error with `sparesOpen` does not affect open
+   * connections.
+   */
   connect(host: string, port: number, caller: InProcessCaller): Transport | Error;
-  /** Base64 of SHA-256 of the public key shown there; a stand-in where no real key exists in-process. */
+  /** A stand-in for the base64 SHA-256 of the server's public key, since no real key exists in process. */
   fingerprint(host: string, port: number): string | undefined;
-  /** Kubernetes. A silent server never settles. */
+  /** Sends a Kubernetes request. Never settles if the server is silent. */
   send(
     request: KubernetesRequest,
   ): Promise<{ readonly status: number; readonly body: string; readonly retryAfterMs?: number }>;
@@ -78,7 +81,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
     fingerprint(host, port) {
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return undefined;
-      // Asked before every call: made once for each key.
+      // Cached, since the fingerprint is checked before every call.
       const key = `${view.name}/${view.run.bootId}/${view.run.api.kind}`;
       const known = fingerprints.get(key);
       if (known !== undefined) return known;
@@ -119,13 +122,13 @@ async function send(
     ...(body === undefined ? {} : { body }),
     ...(contentType === undefined ? {} : { contentType }),
   });
-  // An API server answers so after a minute, which no client here waits for.
+  // A real API server sends 504 only after a minute, and no client here waits that long.
   return reply.status === 504 ? new Promise(() => undefined) : reply;
 }
 
 const ETCD_PORTS = [2_379, 2_383];
 
-/** Of etcd's client port only the handshake and `/readyz` are simulated. From 1.14 on, port 2379 speaks only gRPC. */
+/** Simulates only the handshake and `/readyz` on etcd's client port. Since 1.14, port 2379 speaks only gRPC. */
 function askEtcd(
   view: RunningView | undefined,
   port: number,

@@ -16,7 +16,7 @@ export interface KubernetesServerOptions {
   readonly identity: ServerIdentity;
 }
 
-/** Smaller answers are sent as they are (k8s.io/apiserver pkg/endpoints/handlers/responsewriters/writers.go). */
+/** Responses above this size are gzipped (k8s.io/apiserver pkg/endpoints/handlers/responsewriters/writers.go). */
 const GZIP_BYTES = 128 * 1024;
 
 export function createKubernetesServer({ simulation, machine, identity }: KubernetesServerOptions): Generation {
@@ -74,7 +74,7 @@ export function createKubernetesServer({ simulation, machine, identity }: Kubern
   };
 }
 
-/** Only a certificate that the cluster's authority issued says who one is. */
+/** Only a certificate issued by the cluster's CA identifies a client. */
 function certificateOf(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   return socket.getPeerX509Certificate()?.toString();

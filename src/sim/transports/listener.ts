@@ -1,9 +1,9 @@
-/** The sockets of one service of a simulated machine, which stay while the servers behind them come and go. */
+/** The listening sockets of one service of a simulated machine. They stay open when the server behind them is replaced. */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../../base/world.ts';
 
-/** A TLS server that takes raw connections, of one generation of a machine's API. */
+/** The TLS server for one generation of a machine's API. It is handed raw connections. */
 export interface Generation {
   take(socket: Socket): void;
   /** No new requests; open streams may end by themselves. */
@@ -17,15 +17,15 @@ const LAST_WORDS_MS = 100;
 export interface Wish {
   readonly key: string;
   readonly bootId: string;
-  /** Where new connections are taken. */
+  /** The addresses that accept new connections. */
   readonly addresses: readonly string[];
-  /** All addresses of the machine: connections to an address that goes away end. */
+  /** All addresses of the machine. Losing one closes the open connections. */
   readonly reached: readonly string[];
   readonly port: number;
-  /** Connections of the generation before may end by themselves. */
+  /** If true, the previous generation's connections may finish normally. */
   readonly keepsOpen: boolean;
   readonly isSilent: boolean;
-  /** Absent: nothing listens. */
+  /** Creates the server. Absent if nothing should listen. */
   readonly make?: () => Promise<Generation | undefined>;
 }
 
@@ -68,7 +68,7 @@ export class Listener {
     if (!isSameBoot || isMoved || (next === undefined && !wish.keepsOpen)) this.#drop(previous);
     else if (previous === undefined) this.#drop(undefined);
     else {
-      // A renewed certificate does not disturb what is open; a hand-over takes no new requests.
+      // A certificate renewal leaves open connections alone. During a hand-over, the old server accepts no new requests.
       if (next === undefined) previous.retire();
       this.#former.push(previous);
     }
@@ -102,7 +102,7 @@ export class Listener {
     const places = this.#isReal
       ? wish.addresses.map((host) => ({ host, port: wish.port }))
       : [{ host: '127.0.0.1', port: 0 }];
-    // One by one: when an address is missing on this host, those that listen already must still be closed at the end.
+    // Open the sockets in sequence, so that those already open can be closed if an address is missing on this host.
     for (const { host, port } of places) this.#servers.push(await this.#open(host, port));
     this.#address = addressOf(this.#servers[0]);
     this.#bound = wanted;

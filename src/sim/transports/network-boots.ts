@@ -1,4 +1,4 @@
-/** Lets each machine whose firmware asks the network do so for real, as long as it waits for an answer. */
+/** Runs a real network boot for each machine whose firmware attempts one, and cancels it if the firmware stops waiting. */
 import { messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { openDhcpPort } from '../firmware/dhcp-port.ts';
@@ -9,14 +9,14 @@ import type { Simulation } from '../simulation.ts';
 
 export interface NetworkBootsOptions {
   readonly simulation: Simulation;
-  /** IPv4 address of the interface through which they speak. */
+  /** The IPv4 address of the interface that the machines use. */
   readonly address: string;
   onConsole(machine: string, line: string): void;
 }
 
 type Asking = NonNullable<Machine['asksNetwork']>;
 
-/** Returns the function that ends it. */
+/** Returns a function that stops all network boots. */
 export async function answerNetworkBoots({ simulation, address, onConsole }: NetworkBootsOptions): Promise<() => void> {
   const port = await openDhcpPort(address);
   const clock = wallClock;

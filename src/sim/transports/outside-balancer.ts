@@ -1,4 +1,4 @@
-/** Load balancers outside of the cluster, for endpoints that are no machine's address: TCP goes to the API servers in turn. */
+/** External load balancers for endpoints that are not a machine's address. They forward TCP to the API servers round-robin. */
 import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import type { SocketAddress } from '../../base/world.ts';
@@ -12,7 +12,7 @@ export class OutsideBalancers {
     this.#backendsOf = backendsOf;
   }
 
-  /** Undefined until it listens. */
+  /** Undefined until the endpoint's balancer is listening. */
   address(endpoint: string): SocketAddress | undefined {
     const address = this.#servers.get(endpoint)?.address();
     return typeof address === 'object' && address !== null ? { host: address.address, port: address.port } : undefined;

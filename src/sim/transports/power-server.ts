@@ -1,4 +1,4 @@
-/** All simulated BMCs and plugs behind one loopback socket. A command sends its calls there as JSON, in place of packets and programs. */
+/** Serves all simulated BMCs and plugs on one loopback socket. Commands send JSON calls here instead of sending packets or running programs. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-/** The API of a simulated Proxmox cluster over HTTPS on a loopback socket, with a certificate that is made for it. */
+/** Serves a simulated Proxmox API over HTTPS on a loopback socket, with a generated certificate. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { X509Certificate } from 'node:crypto';
@@ -13,9 +13,9 @@ import type { SimulatedProxmox } from '../proxmox/proxmox.ts';
 
 export interface ProxmoxServer {
   readonly socket: SocketAddress;
-  /** SHA-256 of its certificate, lower-case hexadecimal: what a client pins in the place of the real one's. */
+  /** The certificate's SHA-256 in lower-case hex, which clients pin instead of the real server's. */
   readonly fingerprint: string;
-  /** The authority that signed it, as PEM. */
+  /** The CA that signed the certificate, as PEM. */
   readonly authority: string;
   close(): void;
 }

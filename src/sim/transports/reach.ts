@@ -11,7 +11,7 @@ export const TALOS_PORT = 50_000;
 export const TRUSTD_PORT = 50_001;
 export const KUBERNETES_PORT = 6_443;
 
-/** The running machine that is reached at the address. With `changed after install` two machines never share one. */
+/** The running machine that is reachable at the address. Machines are assumed not to share an address. */
 export function machineAt(simulation: Simulation, host: string): RunningView | undefined {
   const found = simulation
     .views()
@@ -24,12 +24,12 @@ export function machineAt(simulation: Simulation, host: string): RunningView | u
 
 const answered = new WeakMap<Simulation, Set<string>>();
 
-/** Whether a machine has the address or was found there before: then it is no load balancer, also when the machine is off. */
+/** Whether the address is or was a machine's. Such an address is never treated as a load balancer, even while the machine is off. */
 export function isOfMachine(simulation: Simulation, host: string): boolean {
   return machineAt(simulation, host) !== undefined || answered.get(simulation)?.has(host) === true;
 }
 
-/** Whether its firewall lets a new connection in. Open ones stay in any case. */
+/** Whether the machine's firewall accepts a new connection. Open connections are unaffected. */
 export function isOpenAt({ run, network }: RunningView, host: string, port: number): boolean {
   return openAddresses(run, network, port).includes(host);
 }
@@ -38,7 +38,7 @@ export function runsTrustd({ run }: RunningView): boolean {
   return run.services['trustd']?.state === 'Running';
 }
 
-/** Machines whose kube-apiserver listens. */
+/** The machine whose kube-apiserver answers at this address, if any. */
 export function apiServerAt(simulation: Simulation, host: string, port: number): RunningView | undefined {
   const direct = port === KUBERNETES_PORT ? machineAt(simulation, host) : undefined;
   if (direct !== undefined) return isApiServer(direct) && isOpenAt(direct, host, port) ? direct : undefined;
@@ -53,7 +53,7 @@ export function isApiServer(view: RunningView): boolean {
   );
 }
 
-/** The API servers behind an endpoint that is no machine's address: a name, or a load balancer outside. */
+/** The API servers behind a DNS name or an external load balancer. */
 function endpointViews(simulation: Simulation, host: string, port: number): readonly RunningView[] {
   return simulation
     .views()
@@ -67,7 +67,7 @@ function endpointViews(simulation: Simulation, host: string, port: number): read
     });
 }
 
-/** Whether the address is one that the control planes share: then nothing outside of them answers there. */
+/** Whether the address floats between the control planes, and so has no external load balancer. */
 export function movesHere({ run }: RunningView, host: string): boolean {
   const facts = run.config?.facts;
   return facts !== undefined && (host === facts.network.vip?.ip || isLeftOut(facts, host));
@@ -78,10 +78,10 @@ export function endpointOf(view: RunningView): { readonly host: string; readonly
   return match === null ? undefined : { host: (match[1] ?? '').replace(/[[\]]/g, ''), port: Number(match[2] ?? 443) };
 }
 
-/** A worker keeps its certificate after the control planes have moved on to another CA. */
+/** Remembers past CAs, since a worker keeps its certificate after the control planes rotate theirs. */
 const authorities = new WeakMap<Simulation, Map<string, PemPair>>();
 
-/** The Talos authority with its key: the machine's own config, or for a worker that of a control plane, whose trustd signs. */
+/** The Talos CA with its key. A worker's config has no key, so it comes from a control plane, whose trustd signs for workers. */
 export function talosAuthority(simulation: Simulation, view: RunningView): PemPair | undefined {
   const candidates = [view, ...simulation.views().filter(isRunningView)].filter(
     (other) => other.run.config?.facts.clusterKey === view.run.config?.facts.clusterKey,

@@ -33,13 +33,13 @@ import { createWorldFile, type WorldFile, type WorldService } from './world-file
 export interface SocketsOptions {
   readonly simulation: Simulation;
   readonly speed: number;
-  /** Where the world file is written; absent: none. */
+  /** The path of the world file. If absent, none is written. */
   readonly worldFile?: string;
-  /** Further services that are listed in it besides the machines. */
+  /** Extra services to list in the world file. */
   readonly services?: readonly WorldService[];
-  /** Where other processes get the time of the simulation. */
+  /** The socket of the clock server. */
   readonly clock?: SocketAddress;
-  /** Where the Image Factories listen. */
+  /** The socket of the Image Factories. */
   readonly factory?: SocketAddress;
   /** Listen on the machines' own addresses and ports, which have to exist on this host: for a network namespace. */
   readonly bindRealAddresses?: boolean;
@@ -86,7 +86,7 @@ class SocketTransport {
             ...(options.clock === undefined ? {} : { clock: options.clock }),
             ...(options.factory === undefined ? {} : { factory: options.factory }),
           });
-    // When all machines are still to be made, none of them writes the file.
+    // With no machines yet, nothing else would write the file.
     if (options.simulation.names.length === 0) this.#world?.write({});
     this.#unsubscribe = options.simulation.onChange(() => this.#look());
     this.#look();
@@ -123,7 +123,7 @@ class SocketTransport {
       const endpoint = endpointOf(view);
       if (bound === undefined || endpoint === undefined) continue;
       if (movesHere(view, endpoint.host)) continue;
-      // An endpoint that names a control plane answers only as that one does.
+      // An endpoint that is a control plane's own address is not load-balanced.
       if (endpoint.port === KUBERNETES_PORT && isOfMachine(this.#options.simulation, endpoint.host)) continue;
       const key = socketKey(endpoint.host, endpoint.port);
       found.set(key, [...(found.get(key) ?? []), bound]);
@@ -160,7 +160,7 @@ class SocketTransport {
     this.#world?.write(this.sockets());
   }
 
-  /** State is only ever replaced: if machine and cluster are the same objects, nothing has changed. */
+  /** State is immutable, so comparing by identity is enough. */
   #isChanged(view: MachineView): boolean {
     const before = this.#adjusted.get(view.name);
     return before === undefined || before.machine !== view.machine || before.cluster !== view.cluster;
@@ -275,11 +275,11 @@ class SocketTransport {
     }
     const current = listener ?? new Listener(this.#options.bindRealAddresses === true);
     this.#listeners.set(id, current);
-    // Published as soon as it listens, even if others are still starting.
+    // Publish each listener as soon as it is up, even if others are still starting.
     if (await current.become(wish)) this.#publish();
   }
 
-  /** Once for all changes in the same turn of the event loop. */
+  /** Writes the world file at most once per event loop turn. */
   #publish(): void {
     if (this.#isPublishing || this.#world === undefined) return;
     this.#isPublishing = true;

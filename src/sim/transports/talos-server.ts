@@ -1,4 +1,4 @@
-/** One generation of a machine's Talos API or trustd: HTTP/2 over TLS with one certificate and one way of treating clients. */
+/** One generation of a machine's Talos API or trustd: HTTP/2 over TLS with a fixed certificate and client authentication mode. */
 import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -53,7 +53,7 @@ export function createTalosServer({ routes, identity, version }: TalosServerOpti
       if (certificate === undefined || !hasOnlyClientAuth(certificate)) socket.destroy();
     });
   }
-  // Refused handshakes are the client's business; the server goes on.
+  // A failed handshake must not stop the server.
   server.on('tlsClientError', () => undefined);
   server.on('error', () => undefined);
   return {

@@ -1,10 +1,10 @@
 /**
- * Lets the connections of all simulated machines take turns. Node.js sends HTTP/2 answers only at the end of a round of its event loop. With all calls
- * in one round, the first machine would answer when the last one does, and the client would have nothing to do until then. Real machines do not wait for each other.
+ * Serves one connection per event loop turn. Node.js flushes HTTP/2 responses only at the end of a turn, so handling all calls in one turn
+ * would delay every machine's response until the last is ready. Real machines answer independently.
  */
 const waiting = new Map<object, (() => void)[]>();
 
-/** Runs the work in a later round, with all other work of that connection and in its order. */
+/** Queues work for a later turn. A connection's work runs together, in order. */
 export function inTurn(connection: object, work: () => void): void {
   if (waiting.size === 0) setImmediate(nextTurn);
   const known = waiting.get(connection);

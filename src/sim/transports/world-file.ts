@@ -1,9 +1,9 @@
-/** Writes the world file of a simulation: whole, and in one step, so that a reader never sees half of it. */
+/** Writes a simulation's world file atomically, so that readers never see a partial file. */
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { SocketAddress, World } from '../../base/world.ts';
 
 export interface WorldFile {
-  /** Writes when something differs from what is there. */
+  /** Writes the file only if its content has changed. */
   write(sockets: World['sockets']): void;
   remove(): void;
 }
@@ -18,7 +18,7 @@ export interface WorldFileOptions {
 }
 
 export interface WorldService {
-  /** As the spec has it: `atlas:8006`. */
+  /** The host and port from the spec, such as `atlas:8006`. */
   readonly key: string;
   readonly socket: SocketAddress;
   readonly fingerprint: string;

@@ -179,7 +179,7 @@ export function ownIps(view: MachineView): readonly string[] {
     .slice(0, 1);
 }
 
-/** With discovery, all machines of the cluster; without it, what Kubernetes knows: only this one. */
+/** The machines that this node knows: the whole cluster with discovery on, otherwise only itself. */
 export function knownViews(view: RunningView): readonly RunningView[] {
   if (view.run.config?.facts.isDiscoveryOn === false) return [view];
   return clusterViews(view).filter(isRunningView);
@@ -209,7 +209,7 @@ function controlPlane(
   return view.run.config?.facts.isComplete === true && view.run.config.facts.role === 'controlplane' ? make(view) : [];
 }
 
-/** From 1.14 on the static pods follow the one that is `final`. */
+/** Since 1.14 the static pods are built from the `final-` variant of this resource. */
 function componentConfig(view: RunningView, component: Component): readonly ResourceDraft[] {
   return controlPlane(view, ({ run: { config, version } }) => {
     if (config === undefined) return [];
@@ -261,7 +261,7 @@ function staticPodDraft(view: RunningView, id: Component, facts: ConfigFacts): r
   return since(view, id, 'k8s.ControlPlaneStaticPodController', pod).map((draft) => ({ ...draft, proto }));
 }
 
-/** The input that a part of the machine follows, with the time of its last change. */
+/** A component's input resource, stamped with the time of its last change. */
 function since({ run }: RunningView, id: string, owner: string, spec: unknown): readonly ResourceDraft[] {
   return [{ id, owner, spec, updatedMs: run.following[id]?.wantedAt }];
 }
@@ -289,7 +289,7 @@ function staticPod(name: Component, facts: ConfigFacts): Readonly<Record<string,
   };
 }
 
-/** As the kubelet tells it: of the container that runs, not of the one that is wanted. */
+/** The status that the kubelet reports. It describes the running container, not the desired one. */
 function podStatus(name: Component, { staticPods, following }: Run): Readonly<Record<string, unknown>> {
   const isRunning = staticPods[name] === 'running';
   const status = isRunning ? 'True' : 'False';

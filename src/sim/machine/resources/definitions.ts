@@ -25,7 +25,7 @@ export function resourceTypes(version: TalosVersion): ReadonlyMap<string, Resour
   return types;
 }
 
-/** Names that Talos gives some types besides those that follow from the type. */
+/** Aliases that Talos defines in addition to those derived from the type name. */
 const OWN_ALIASES: Readonly<Record<string, readonly string[]>> = {
   'Services.v1alpha1.talos.dev': ['svc'],
   'LinkStatuses.net.talos.dev': ['link', 'links'],

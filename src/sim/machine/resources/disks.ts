@@ -28,7 +28,7 @@ export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
       : one('user-disks', 'block.UserDiskConfigController', { ready: true, tornDown: true }),
 };
 
-/** Only a system that runs from its disk, or whose partitions were found there, has one. */
+/** The disk that holds the installation, if it is present. */
 function systemDisk({ machine }: RunningView): DiskDefinition | undefined {
   const name = machine.installation?.disk;
   return presentDisks(machine).find((disk) => disk.name === name);
@@ -56,7 +56,7 @@ function diskSpec(disk: DiskDefinition): Readonly<Record<string, unknown>> {
   };
 }
 
-/** As Talos prints sizes: decimal units, two digits. */
+/** Formats a size as Talos does: decimal units and two digits. */
 function prettySize(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
   let value = bytes;
@@ -179,7 +179,7 @@ function mountLocation({ run }: RunningView, volume: VolumeView, location: strin
   return `/dev/mapper/${hasVolumeOffsets(run.version) ? 'luks2-' : ''}${volume.id}`;
 }
 
-/** 1.13 and later print swap with a letter too many. */
+/** Talos 1.13 and later misspell `swap` as `swapi`. */
 function filesystemName({ run }: RunningView, { filesystem }: VolumeView): string | undefined {
   return filesystem === 'swap' && printsSwapi(run.version) ? 'swapi' : filesystem;
 }

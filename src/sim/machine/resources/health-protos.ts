@@ -1,6 +1,6 @@
 /**
- * Specs in their protobuf form, as far as talosctl reads them when it judges the health of a cluster by itself (`health --server=false`).
- * Read in source: api/resource/definitions/{cluster,block,runtime}.
+ * Protobuf specs with the fields that talosctl reads for its client-side health check (`health --server=false`). Source:
+ * api/resource/definitions/{cluster,block,runtime}.
  */
 import ipaddr from 'ipaddr.js';
 import type { Run, Stage } from '../state.ts';
@@ -45,7 +45,7 @@ export function machineStatusProto({ stage, ready, unmet }: Pick<Run, 'stage' | 
   return new Uint8Array(Buffer.concat([protoInteger(1, STAGES.indexOf(stage)), protoField(2, status)]));
 }
 
-/** In the order of their numbers. */
+/** The index of each stage is its protobuf enum value. */
 const STAGES: readonly Stage[] = [
   'unknown',
   'booting',

@@ -1,4 +1,4 @@
-/** Specs in their protobuf form, as far as `talosctl upgrade-k8s` reads them. Read in source: api/resource/definitions/{k8s,v1alpha1}. */
+/** Protobuf specs with the fields that `talosctl upgrade-k8s` reads. Source: api/resource/definitions/{k8s,v1alpha1}. */
 import { fromJsonString, toBinary } from '@bufbuild/protobuf';
 import { StructSchema } from '@bufbuild/protobuf/wkt';
 import type { Tree } from '../tree.ts';
@@ -28,7 +28,7 @@ export function serviceProto(isHealthy: boolean | undefined): Uint8Array {
   ]);
 }
 
-/** Of the configs of the three components, the image alone. */
+/** A control plane component's config, with only the image field set. */
 export function componentProto(component: string, image: string): Uint8Array {
   return joined([protoField(component === 'kube-apiserver' ? 1 : 2, image)]);
 }

@@ -1,4 +1,4 @@
-/** Links, addresses, routes, names. */
+/** Network resources: links, addresses, routes and names. */
 import { DEFAULT_NAMESERVERS } from '../network.ts';
 import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';

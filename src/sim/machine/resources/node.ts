@@ -170,13 +170,13 @@ export function kernelCmdline({ run, machine }: RunningView): string {
     'printk.devkmsg=on',
   ];
   const added = run.image.kernelArgs ?? [];
-  // `-key` and `-key=value` take an argument of the imager's away.
+  // `-key` and `-key=value` remove one of the imager's default arguments.
   const removed = added.filter((argument) => argument.startsWith('-')).map((argument) => argument.slice(1));
   const kept = args.filter((argument) => !removed.some((key) => argument === key || argument.startsWith(`${key}=`)));
   return [...kept, ...added.filter((argument) => !argument.startsWith('-'))].join(' ');
 }
 
-/** The schematic as the factory writes it into the image, as far as the world knows what the image holds. */
+/** The schematic text that the factory embeds in an image, rebuilt from the image's known content. */
 function schematicText({ extensions = [], kernelArgs = [], overlay }: RunningView['run']['image']): string {
   const official = extensions.map((name) => (name.includes('/') ? name : `siderolabs/${name}`));
   return stringify({
@@ -203,7 +203,7 @@ function pciDevices(view: RunningView): readonly ResourceDraft[] {
   }));
 }
 
-/** Image Factory marks its images with an extension that is none, named schematic. */
+/** Image Factory marks its images with a virtual extension named `schematic`. */
 function extensions({ run }: RunningView): readonly ResourceDraft[] {
   const { image } = run;
   const names = image.extensions ?? [];
@@ -257,13 +257,13 @@ function machineConfigs({ run }: RunningView): readonly ResourceDraft[] {
     return { id, spec: text, yaml: blockScalar(text), annotations: { 'talos.dev/yaml-spec': '1' }, proto };
   };
   const drafts: ResourceDraft[] = [];
-  // A config that was read from the disk is not written there again, and nothing but an apply makes this resource.
+  // Only an apply creates the `persistent` resource. Loading the config from disk does not.
   if (run.stored !== undefined && persistent !== undefined) drafts.push(draft('persistent', run.stored, persistent));
   if (run.config !== undefined) drafts.push(draft('v1alpha1', run.config.text, active));
   return drafts;
 }
 
-/** A literal block, indented as Go writes it: at the top of a document it would end before it began. */
+/** A YAML literal block, indented as Go writes it. Without indentation, a `---` in the text would end the block. */
 function blockScalar(text: string): string {
   const body = text.endsWith('\n') ? text.slice(0, -1) : text;
   const lines = body.split('\n').map((line) => (line === '' ? '' : `    ${line}`));

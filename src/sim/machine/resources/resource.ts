@@ -7,13 +7,13 @@ export interface ResourceDraft {
   /** A string is written as it is: MachineTypes, and MachineConfigs of 1.11. */
   readonly spec: unknown;
   readonly owner?: string;
-  /** Where another part of the world shows the same version; else it counts up. */
+  /** Set if the version must match one shown elsewhere. Otherwise the version counts up. */
   readonly version?: number;
-  /** When its content became so; else it is when it was first looked at. */
+  /** When the content last changed. Defaults to when the change was first read. */
   readonly updatedMs?: number | undefined;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** How the spec reads in YAML where that is not its plain form. */
+  /** Overrides the default YAML rendering of the spec. */
   readonly yaml?: string;
   readonly proto?: Uint8Array;
 }

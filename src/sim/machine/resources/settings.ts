@@ -1,4 +1,4 @@
-/** The resources in which Talos' controllers pass settings of the config on. Their keys and tokens are left out. */
+/** The resources that Talos' controllers derive from config settings. Keys and tokens are left out. */
 import { isIP } from 'node:net';
 import type { ConfigFacts } from '../config.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from '../tree.ts';

@@ -38,7 +38,7 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
   ...KUBESPAN_PROJECTIONS,
 };
 
-/** These follow other machines or the time. All other types follow their machine, its cluster and the known images alone. */
+/** Types that depend on other machines or on the time. All others depend only on their machine, its cluster and the known images. */
 const UNSTEADY: ReadonlySet<string> = new Set([
   ...Object.keys(SECRET_PROJECTIONS),
   ...Object.keys(KUBESPAN_PROJECTIONS),
@@ -100,13 +100,13 @@ export class ResourceStore {
   }
 }
 
-/** A list of resources, and what it was read from. */
+/** A cached resource list, and the state that it was computed from. */
 interface Steady {
   readonly view: RunningView;
   readonly resources: readonly StoredResource[];
 }
 
-/** State is only ever replaced: the same objects are the same state. */
+/** State is immutable, so comparing by identity is enough. */
 function isSteady(one: RunningView, other: RunningView): boolean {
   return one.machine === other.machine && one.cluster === other.cluster && one.world.images === other.world.images;
 }
