@@ -1,4 +1,7 @@
-/** For each key of the cluster file: the live fact that shows it in effect, or the reason why none can. `docs/reference/read-backs.md` is made of this. */
+/**
+ * Maps each cluster file key to the live fact that shows it in effect, or to the reason why none can. `docs/reference/read-backs.md` is
+ * generated from this table.
+ */
 import type { FactName } from './facts/observation.ts';
 import type { READ_BACKS } from './read-back/compare.ts';
 
@@ -8,9 +11,9 @@ export type Evidence = keyof typeof READ_BACKS | FactName | 'platform' | 'missin
 export interface KeyReadBack {
   /** Names as in the reference, with spaces between them. `power.*` stands for that key and all below it that have no entry of their own. */
   readonly keys: string;
-  /** Empty where no live fact exists. */
+  /** Empty if no live fact exists. */
   readonly evidence: readonly Evidence[];
-  /** What is compared; without evidence, the reason. */
+  /** Describes what is compared, or why nothing can be. */
   readonly text: string;
   readonly notCompared?: string;
 }

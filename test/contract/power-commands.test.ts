@@ -188,7 +188,7 @@ describe('ichor power', () => {
 
   it.each([
     ['answers', undefined, 'etcd has 3 voters and needs 2'],
-    ['votes although its Talos API hangs', 'hangs', 'cp-1 may still carry its majority'],
+    ['votes although its Talos API hangs', 'hangs', 'cp-1 may still be needed for quorum'],
   ] as const)('refuses to cut the power of a control plane that etcd needs and that %s', async (_, how, why) => {
     const { ichor, stop, machine } = await running();
     await stop('cp-3');

@@ -15,7 +15,7 @@ import { filled } from './filled.ts';
 import { largestFree } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
 
-/** Partitions that every install makes anew and that hold nothing of anybody's. */
+/** Partitions that every install recreates. They hold no user data. */
 const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
 /** Loop devices carry Talos' own squashfs images. */
 const NOT_A_DISK = /^(loop|ram|zram|dm-)/;
@@ -46,14 +46,14 @@ export async function readPartitionLabels(session: TalosNodeSession, options: Ca
   return volumes.map(({ partitionLabel }) => partitionLabel).filter((label) => label !== '');
 }
 
-/** Talos reads GPT only: a disk with an MBR looks blank to it, however full it is. The kernel knows its partitions. */
+/** Finds partitions that only the kernel knows. Talos reads only GPT, so even a full MBR disk looks blank to it. */
 function unknownPartitions(
   disk: string,
   volumes: readonly DiscoveredVolume[],
   devices: readonly BlockDevice[],
 ): readonly ContentRow[] {
   const known = new Set(volumes.map(({ name }) => name));
-  // Before Talos has looked at the disk it knows none of them.
+  // Talos has not probed this disk yet, so all its partitions would seem unknown.
   if (!known.has(disk)) return [];
   return devices
     .filter(({ name, parent }) => parent === disk && !known.has(name))
@@ -106,7 +106,7 @@ function rowOf(volume: DiscoveredVolume): ContentRow {
 }
 
 function contentOf(disk: string, { name, parent, content, partitionLabel }: DiscoveredVolume): readonly string[] {
-  // A file system on the bare disk. A partition table alone is nothing that could be lost.
+  // Report a file system on the bare disk, but not a partition table, which holds no data.
   if (name === disk) return ['', 'gpt', 'mbr', 'dos'].includes(content) ? [] : [content];
   if (parent !== disk || BOOT_PARTITIONS.has(partitionLabel)) return [];
   return [partitionLabel || content || name];

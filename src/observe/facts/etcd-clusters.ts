@@ -1,7 +1,7 @@
 /** Groups control planes by their etcd cluster, from the members that each of them knows. */
 import { valueOf, type EtcdObservation, type NodeObservation } from './observation.ts';
 
-/** The nodes of each etcd cluster; one list where all is well. Nodes whose members were not read are in none. */
+/** Groups the nodes by etcd cluster; normally there is one group. Nodes whose member list was not read are omitted. */
 export function etcdClusters(nodes: readonly NodeObservation[]): readonly (readonly NodeObservation[])[] {
   const clusters: { readonly nodes: NodeObservation[]; readonly ids: Set<string> }[] = [];
   for (const node of nodes) {
@@ -17,7 +17,7 @@ export function etcdClusters(nodes: readonly NodeObservation[]): readonly (reado
   return clusters.map((cluster) => cluster.nodes);
 }
 
-/** A list without the member itself was answered by a node of another cluster: it says nothing of this one. */
+/** Ignores a list that lacks the member itself, since it came from a node of another cluster. */
 function membersOf(etcd: EtcdObservation | undefined): readonly string[] {
   if (etcd?.kind !== 'member') return [];
   const ids = etcd.members.map(({ id }) => id);

@@ -1,4 +1,4 @@
-/** What one member of etcd says of its database and of the cluster's alarms. */
+/** One etcd member's report on its database and the cluster's alarms. */
 import { alarmsIn, isAlarm, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -11,18 +11,18 @@ export interface MemberReport {
   readonly role: 'leader' | 'voter' | 'learner';
   readonly hasLeader: boolean;
   readonly version: string;
-  /** Of the file. The quota limits this, and only a defragmentation shrinks it. */
+  /** The database file size. The quota limits it, and only a defragmentation shrinks it. */
   readonly sizeBytes: number;
   readonly usedBytes: number;
   readonly quotaBytes: number;
   readonly raftIndex: number;
   readonly appliedIndex: number;
-  /** Those of the whole cluster, each with the id of the member that has raised it. */
+  /** All alarms in the cluster, each with the id of the member that raised it. */
   readonly alarms: readonly { readonly alarm: EtcdAlarmName; readonly member: string }[];
   readonly errors: readonly string[];
 }
 
-/** It needs no majority: a member answers this by itself. */
+/** Works without quorum, since the member answers locally. */
 export async function readMemberReport(
   node: string,
   session: TalosNodeSession,

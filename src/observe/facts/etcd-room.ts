@@ -1,4 +1,4 @@
-/** Whether a member of an etcd with an alarm could take writes again. */
+/** Whether an etcd member has enough room to accept writes again after an alarm. */
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
 import { alarmsIn } from '../../talos-api/etcd-alarms.ts';
@@ -9,9 +9,9 @@ import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
-/** etcd's own, without `quota-backend-bytes`. */
+/** etcd's default for `quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
-/** Nearer to its quota, the first writes would raise the alarm again. */
+/** Above this share of the quota, the first writes would raise the alarm again. */
 const FULLEST = 0.9;
 
 export const etcdRoomFact: FactReaders<'hasEtcdRoom'> = {
@@ -28,12 +28,12 @@ export function hasRoom(bytes: number, quotaBytes: number): boolean {
   return bytes < FULLEST * quotaBytes;
 }
 
-/** From the node's config: etcd does not report it. */
+/** Reads the quota from the node's config, since etcd does not report it. */
 export async function readQuota(session: TalosNodeSession, options: CallOptions): Promise<number> {
   return quotaOf((await readActiveMachineConfig(session, options))?.text ?? '');
 }
 
-/** Of the etcd that runs with this machine config, in bytes. */
+/** The etcd quota, in bytes, under this machine config. */
 export function quotaOf(config: string): number {
   const documents = etcdAsFields(configValues(config) ?? []);
   const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));

@@ -1,6 +1,6 @@
 /**
- * What a control plane knows of etcd. The difference between "none" and "does not answer" decides whether a bootstrap is safe, so
- * nothing counts as none unless the place of the data was seen to be empty.
+ * Reads a control plane's etcd state. A bootstrap is safe only if there is no etcd, as opposed to one that does not answer, so `none` requires
+ * proof that there is no data.
  */
 import { messageOf } from '../../base/errors.ts';
 import { ETCD_ANSWER_MS, isLeaderless } from '../symptoms/etcd.ts';
@@ -11,10 +11,10 @@ import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api
 import { read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
 import { readPartitionLabels } from './disks.ts';
 
-/** Made by etcd's first start. Reading a directory is refused, reading nothing is "not found": that tells the two apart. */
+/** Created by etcd's first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
 
-/** In place of Kubernetes' answer: an API server whose etcd has no leader lets every request run into its timeout. */
+/** Used instead of asking Kubernetes: without an etcd leader, every API request would time out. */
 export const NO_MAJORITY: Fact<never> = unread('etcd has lost its majority');
 
 export async function readEtcd(
@@ -28,7 +28,7 @@ export async function readEtcd(
   return lookForData(session, etcd, options);
 }
 
-/** Nothing runs in maintenance, but an EPHEMERAL partition of before may hold data that comes alive with the config. */
+/** etcd does not run in maintenance mode, but an existing EPHEMERAL partition may hold data that it will use once configured. */
 export async function readEtcdInMaintenance(
   session: TalosNodeSession,
   options: CallOptions,
@@ -36,7 +36,7 @@ export async function readEtcdInMaintenance(
   const labels = await readPartitionLabels(session, options);
   if (labels.includes('EPHEMERAL'))
     return unread(
-      'its disk has an EPHEMERAL partition, which may hold etcd data; Ichor can look once it runs its config',
+      'its disk has an EPHEMERAL partition, which may hold etcd data; Ichor can check that once the node has its config',
     );
   return read({ kind: 'none', service: 'not started' }, 'DiscoveredVolumes');
 }
@@ -56,7 +56,7 @@ async function askMember(
         why: 'its etcd has no leader: most of the members are missing',
         isLeaderless: true,
       };
-    // Any member would answer for the others, and one of another cluster with the same secrets, too. A learner cannot be asked.
+    // Ask the local member, since otherwise one of another cluster with the same secrets could answer. A learner cannot answer locally.
     const members = await session.etcdMemberList({ local: !status.isLearner }, short);
     const own = members.find((member) => member.id === status.memberId);
     const list = members.map((member): EtcdMember => ({
@@ -109,7 +109,7 @@ async function lookForData(
       );
     if (!isTalosError(reason, 'not-found'))
       return unread(`Ichor cannot tell whether there is etcd data: ${messageOf(reason)}`);
-    // Before its conditions are met the volume of the data may not be mounted yet: not found would prove nothing.
+    // "Not found" proves nothing until the data volume is mounted.
     if (hasVolumes(service)) return read(withoutData(service), `service etcd, ${ETCD_DATA}`);
     return unread(`its etcd service is ${service.state}, so its data cannot be seen yet`);
   }
@@ -132,7 +132,7 @@ function withoutData({ state, events }: ServiceInfo): EtcdObservation {
   };
 }
 
-/** Preparing, and everything after it, comes behind "Waiting for volumes". */
+/** The service reaches Preparing only after "Waiting for volumes". */
 function hasVolumes(service: ServiceInfo): boolean {
   return service.state === 'Preparing' || service.events.some((event) => event.state === 'Preparing');
 }

@@ -6,13 +6,13 @@ import type { MachineSpec } from './machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface FactSource {
-  /** As the file has it. */
+  /** The node's spec from the cluster file. */
   readonly node?: MachineSpec;
-  /** Remembers its answers during one look: facts that need the same answer cost one call. */
+  /** Caches its answers for one observation, so facts that need the same answer cost one call. */
   readonly session: TalosNodeSession;
   readonly mode: 'maintenance' | 'secure';
   readonly options: CallOptions;
-  /** Why `/readyz` of this machine's own API server fails, or undefined; absent where the machine is only reached through another. */
+  /** Returns why `/readyz` fails on this machine's API server, or undefined. Absent if the machine is reached only through another node. */
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;

@@ -1,16 +1,16 @@
-/** Free space of a disk between its partitions. Talos makes a volume in one piece, so that the sum of all pieces says little. */
+/** Finds the gaps between a disk's partitions. A Talos volume must be contiguous, so total free space says little. */
 import type { DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
 
 export interface PartitionTable {
   readonly partitions: readonly DiscoveredVolume[];
-  /** By device path. */
+  /** Keyed by device path. */
   readonly diskSizes: ReadonlyMap<string, number>;
 }
 
-/** The partition table and the alignment of the first partition, the copy of the table and the alignment of the last. */
+/** The space reserved at each end of a disk for the partition table, its backup, and alignment. */
 const EDGE_BYTES = 2 ** 20;
 
-/** Directly behind a partition. Undefined where the node does not say where partitions begin (before 1.12). */
+/** The free bytes directly after a partition. Undefined if the node reports no partition offsets (before Talos 1.12). */
 export function freeBehind(location: string, table: PartitionTable): number | undefined {
   const own = table.partitions.find(({ devPath }) => devPath === location);
   const pieces = own === undefined || own.parentDevPath === '' ? undefined : piecesOf(own.parentDevPath, table);
@@ -19,7 +19,7 @@ export function freeBehind(location: string, table: PartitionTable): number | un
   return pieces.find(({ from }) => from === end)?.bytes ?? 0;
 }
 
-/** The largest piece of a disk, as if the partition at `without` was gone. Undefined as with `freeBehind`. */
+/** The largest gap on a disk, treating the partition `without` as deleted. Undefined if the node reports no partition offsets. */
 export function largestFree(disk: string, table: PartitionTable, without?: string): number | undefined {
   const pieces = piecesOf(disk, table, without);
   return pieces === undefined ? undefined : Math.max(0, ...pieces.map(({ bytes }) => bytes));

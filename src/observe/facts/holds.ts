@@ -1,5 +1,5 @@
 /**
- * Whether a running node may be changed now. Every kind of step that changes its Talos asks here, and so does the text about the differences that stay.
+ * Decides whether a running node may be changed now. Used by every step that changes a node's Talos, and to explain remaining differences.
  * Each function returns the reason to wait, or undefined.
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
@@ -8,24 +8,24 @@ import { etcdAlarms, etcdText, isVoter } from './node-state.ts';
 import { nodeIn, valueOf, type Observation } from './observation.ts';
 import { waveOf } from './waves.ts';
 
-/** For steps that reboot the node, restart a service on it or change its network. */
+/** Guards steps that reboot the node, restart one of its services or change its network. */
 export function whyNotDisrupted(cluster: Cluster, observation: Observation, node: string): string | undefined {
   return whyNotUp(cluster, observation) ?? whyNotChanged(cluster, observation, node);
 }
 
-/** For any change of its config. An earlier run may have lost the canary, or a node of an earlier wave, with this very change. */
+/** Guards any config change. In an earlier run, this same change may have broken the canary or a node of an earlier wave. */
 export function whyNotChanged(cluster: Cluster, observation: Observation, node: string): string | undefined {
   return whyCanaryHolds(cluster, observation) ?? whyWaveHolds(cluster, observation, node);
 }
 
-/** For the cluster as a whole: its etcd is not whole, or its API or its canary does not answer. */
+/** Cluster-wide reasons to wait: etcd is degraded, or the Kubernetes API or the canary does not answer. */
 export function whyNotUp(cluster: Cluster, observation: Observation): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     const observed = nodeIn(observation, name);
     if (observed?.reached.kind !== 'secure') return `it waits until ${name} answers with its config`;
     if (!isVoter(observed)) return `it waits until all members of etcd are healthy: ${etcdText(observed)}`;
     const etcd = valueOf(observed.facts.etcd);
-    // Such a control plane would be left behind by every change.
+    // A control plane that is missing from the file would miss every change.
     if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)
       return 'it waits until every member of etcd is in the file, or removed';
   }
@@ -50,7 +50,7 @@ function whyWaveHolds({ limits }: Cluster, observation: Observation, node: strin
 
 type Waves = NonNullable<Cluster['limits']['waves']>;
 
-/** Asked for each node of a plan. */
+/** Cached, since a plan needs the result for every node. */
 const lastAway = new WeakMap<Observation, { readonly of: Waves; readonly away: readonly (readonly string[])[] }>();
 
 function awayByWave(waves: Waves, observation: Observation): readonly (readonly string[])[] {

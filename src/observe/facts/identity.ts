@@ -56,7 +56,7 @@ export function identityOf(links: readonly ObservedLink[], system: SystemIdentit
   };
 }
 
-/** With prefix length, as the node has them now; loopback and Kubernetes' own are left out by Talos. */
+/** The node's current addresses with prefix lengths. Talos omits loopback and Kubernetes addresses. */
 export async function readAddresses(session: TalosNodeSession, options: CallOptions): Promise<readonly string[]> {
   return (await readOne(session, nodeAddressKind, 'current-no-k8s', options))?.addresses ?? [];
 }
@@ -68,11 +68,11 @@ export type IdentityVerdict =
   | { readonly kind: 'unknown' };
 
 /**
- * Everything that the spec names must agree; one of several MACs is enough, since a port may be missing or unplugged. What many machines
- * have in common (a serial number "Default string") can rule a machine out, but proves none.
+ * Every identifier in the spec must match; one of several MACs is enough, since a port may be missing or unplugged. A non-unique value, such
+ * as the serial number "Default string", can rule a machine out but never confirm it.
  */
 export function compareIdentity(node: MachineSpec, machine: MachineIdentity): IdentityVerdict {
-  // A container has none of these, whatever the file says.
+  // A container has no hardware identity, whatever the file says.
   if (isContainer(node) && machine.macs.length === 0) return { kind: 'unknown' };
   const { macs, uuid, serial } = node.identity;
   if (uuid !== undefined && machine.uuid !== uuid.toLowerCase())

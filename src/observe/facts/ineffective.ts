@@ -11,8 +11,8 @@ import { read, unread } from './observation.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
 
 /**
- * The comparisons that are still to be made for a node's active config. What Talos derives from a config stays until the next config or boot, both
- * of which change the resource's version or time. So a service that observes a node over and over reads only the kernel's state again.
+ * The comparisons still needed for a node's active config. Derived resources stay the same until the next config or boot, either of which
+ * changes the config's version or timestamp. So later observations repeat only failed comparisons and those of kernel state.
  */
 const remaining = new WeakMap<WantedConfig, MachineConfigText & { readonly comparisons: readonly Comparison[] }>();
 
@@ -49,7 +49,7 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
   },
 };
 
-/** A META value may be a token. */
+/** Hashes a META entry, since its value may be a token. */
 export function metaHash({ key, value }: { readonly key: number; readonly value: string }): string {
   return createHash('sha256').update(`${key} ${value}`).digest('hex').slice(0, 8);
 }

@@ -1,4 +1,4 @@
-/** What an installer has done to a node's disk in this boot. Only machined's log tells. */
+/** Detects an image that an installer has written during this boot. Only machined's log shows it. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { diskNewsIn } from '../../talos/installer-log.ts';
 import type { FactReaders, FactSource } from './fact-reader.ts';
@@ -23,7 +23,7 @@ export const unbootedImageFact: FactReaders<'unbootedImage'> = {
 
 export interface LastInstaller {
   readonly image: string;
-  /** False: it runs, or it has failed. */
+  /** False if the installer is still running or has failed. */
   readonly isWritten: boolean;
 }
 

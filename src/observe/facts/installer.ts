@@ -1,4 +1,4 @@
-/** What is known of the installer that has written a node's system. */
+/** Determines which installer wrote a node's system. */
 import { imageAt } from '../../catalog/kubernetes-upgrade.ts';
 import { compareInstallers, isCustomInstaller, type InstallerVerdict } from '../../images/same-installer.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
@@ -12,8 +12,8 @@ export interface InstallerState {
 }
 
 /**
- * Only a record proves that the installer differs. The config can only prove that it is the same: an upgrade leaves the old installer in there.
- * Undefined while the facts are not read.
+ * Only an installer record can prove a difference. The config can only prove a match, since it still names the old installer after an upgrade.
+ * Undefined until the facts are read.
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;
@@ -23,7 +23,7 @@ export function installerState(seen: NodeObservation, wanted: string): Installer
   if (image === undefined) return { verdict: 'unknown' };
   if (writtenIn !== undefined) {
     if (writtenIn === valueOf(seen.facts.bootId)) return { verdict: image === wanted ? 'differs' : 'unknown' };
-    // A node whose installer or first boot has failed comes back with the old image, and reports the same.
+    // After a failed install or first boot, the node returns with the old image, which reports the same version.
     if (seen.facts.bootId.kind === 'unread' || valueOf(seen.facts.isUpgradeBoot) !== true)
       return { verdict: 'unknown' };
   }
@@ -45,7 +45,7 @@ function byConfig({ facts }: NodeObservation, wanted: string): InstallerState | 
   if (difference === undefined) return { verdict: 'same' };
   const { from } = difference;
   if (from === undefined) return { verdict: 'unknown' };
-  // The node was upgraded since, and the tags of that repository are plain versions.
+  // If the tag is a plain version, the node may have been upgraded since, so compare at the running version.
   const isOlderTag = /^v\d+\.\d+\.\d+$/.test(parseInstallerImage(from).talos ?? '') && !from.includes('@');
   const isSame = compareInstallers(isOlderTag ? imageAt(from, talos) : from, wanted) === 'same';
   return { verdict: isSame ? 'same' : 'unknown', from };

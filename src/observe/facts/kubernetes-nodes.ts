@@ -3,7 +3,7 @@ import { wantedIp } from '../../spec/model.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from './observation.ts';
 import type { Fleet } from './machine-spec.ts';
 
-/** By the name in the file. */
+/** Finds a Node by its name in the cluster file. */
 export function registeredNode(name: string, observation: Observation): KubernetesNodeObservation | undefined {
   const own = nodeIn(observation, name);
   const known = own === undefined ? undefined : valueOf(own.facts.kubernetesNode);
@@ -16,25 +16,25 @@ export function isNotReady(name: string, observation: Observation): boolean {
   return node !== undefined && !node.ready && !node.waitsForCni;
 }
 
-/** Two Nodes of one machine and one installation: it was renamed. */
+/** True if both Nodes belong to the same machine and installation, which means that it was renamed. */
 export function areOfOneMachine(one: KubernetesNodeObservation, other: KubernetesNodeObservation): boolean {
   const { machineId, systemUuid } = one;
   if (machineId === undefined || systemUuid === undefined) return false;
   return machineId === other.machineId && systemUuid === other.systemUuid;
 }
 
-/** A rename was begun, and the Node of the other name is still there. */
+/** True if an unfinished rename has left a machine with two Nodes. */
 export function hasSecondNode({ kubernetes }: Observation): boolean {
   const nodes = valueOf(kubernetes)?.nodes ?? [];
   return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && areOfOneMachine(one, other)));
 }
 
-/** Storage keeps copies also on nodes that take no pods. With a single node there are none that could be complete. */
+/** Counts unschedulable nodes too, since storage keeps replicas there. A single node has no other replicas to wait for. */
 export function hasOtherNodes({ kubernetes }: Observation): boolean {
   return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
 }
 
-/** Whether another node is open for what runs on this one: Ready, not cordoned, and without a taint that this one does not have. */
+/** Whether another node can take this node's pods: it is Ready, not cordoned, and has no additional taints. */
 export function hasNodeForPodsOf(node: KubernetesNodeObservation, { kubernetes }: Observation): boolean {
   const tolerated = new Set(node.taints);
   return (valueOf(kubernetes)?.nodes ?? []).some(
@@ -46,7 +46,7 @@ export function hasNodeForPodsOf(node: KubernetesNodeObservation, { kubernetes }
   );
 }
 
-/** Nodes that are not Ready, and whose name and address no node of the file has. Taking a dead node out of the file does not bring it back. */
+/** NotReady Nodes that match no node in the cluster file. They still count, since removing a dead node from the file does not fix it. */
 export function deadUnnamedNodes(cluster: Fleet, { kubernetes, nodes: seen }: Observation): readonly string[] {
   const all = valueOf(kubernetes)?.nodes ?? [];
   return all

@@ -1,7 +1,4 @@
-/**
- * The parts of Kubernetes on a node: the image that its config asks for, the one that runs, and what the part was started with. Arguments count by
- * their names alone, since values may be secret.
- */
+/** Reads the Kubernetes components on a node: configured image, running image and flags. Only flag names are kept, since values may be secret. */
 import { runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import type { ComponentFlags } from '../../catalog/kubernetes-upgrade.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
@@ -17,10 +14,10 @@ export type PartName = (typeof STATIC_PARTS)[number] | 'kubelet' | 'kube-proxy';
 export interface KubernetesPart {
   readonly name: PartName;
   readonly wantedImage: string;
-  /** Of a static pod. What a kubelet is, its Node tells; a kube-proxy follows its DaemonSet. */
+  /** Set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
   readonly runningImage?: string;
   readonly isReady?: boolean;
-  /** The reason why its container waits. */
+  /** Why the container is waiting. */
   readonly why?: string;
   readonly flags?: ComponentFlags;
 }
@@ -32,7 +29,7 @@ export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
     const parts = await Promise.all([
       statics,
       kubeletPart(session, options),
-      // Only control planes have it.
+      // Only control planes have the kube-proxy config.
       statics.then((found) => (found.length === 0 ? [] : proxyPart(session, options))),
     ]);
     return read(parts.flat(), 'StaticPods, StaticPodStatuses, KubeletSpecs, BootstrapManifestsConfigs');

@@ -21,7 +21,7 @@ import { installerRecordOf } from '../../kubernetes/installer-record.ts';
 const FRESH_MS = 300;
 const READY_MS = 3_000;
 
-/** Keeps one session per control plane address, and asks the one first that answered last. */
+/** Keeps one session per control plane address, and tries the last working one first. */
 export class KubernetesReader {
   readonly #connector: KubernetesConnector;
   readonly #credentials: KubernetesCredentials;
@@ -29,7 +29,7 @@ export class KubernetesReader {
   readonly #clock: Clock;
   #nodes: readonly KubernetesNode[] = [];
   #preferred: string | undefined;
-  /** Asked for once for each answer. */
+  /** The cluster's creation time, cached for the latest answer. */
   #birth: { readonly of: unknown; readonly at: Promise<number> } | undefined;
   #latest:
     | { readonly key: string; readonly at: number; readonly answer: Promise<Fact<KubernetesObservation>> }
@@ -41,7 +41,7 @@ export class KubernetesReader {
     this.#clock = clock;
   }
 
-  /** All Nodes come in one answer, so that a hundred waiting steps that look at the same moment ask once. */
+  /** Reads all Nodes and caches the answer briefly, so that a hundred steps polling at once cost one request. */
   read(addresses: readonly string[], signal: AbortSignal): Promise<Fact<KubernetesObservation>> {
     const key = addresses.join(' ');
     const now = monotonic(this.#clock);
@@ -69,7 +69,7 @@ export class KubernetesReader {
     return unread(problems[0] ?? 'no control plane runs its config yet');
   }
 
-  /** When the cluster that answered last was born; undefined when none does. */
+  /** The creation time of the cluster that answered last. Undefined if none answers. */
   async bornAt(signal: AbortSignal): Promise<number | undefined> {
     const latest = await this.#latest?.answer;
     const session = latest?.kind === 'read' ? this.#sessions.get(latest.value.server) : undefined;
@@ -78,17 +78,17 @@ export class KubernetesReader {
     return this.#birth?.at;
   }
 
-  /** As it was last read, with all fields that an observation leaves out. */
+  /** The full Node from the last read, including fields that an observation omits. */
   nodeNamed(name: string): KubernetesNode | undefined {
     return this.#nodes.find((node) => node.name === name);
   }
 
-  /** For health checks: the session that answered last. */
+  /** The session that answered last, for health checks. */
   session(): KubernetesSession | undefined {
     return this.#preferred === undefined ? undefined : this.#sessions.get(this.#preferred);
   }
 
-  /** A Node was written: what was read before does not count any more. */
+  /** Invalidates the cache after a Node was written. */
   expire(): void {
     if (this.#latest !== undefined) this.#latest = { ...this.#latest, at: Number.NEGATIVE_INFINITY };
   }
@@ -98,7 +98,7 @@ export class KubernetesReader {
     this.#sessions.clear();
   }
 
-  /** Why `/readyz` of the API server at that address fails; undefined when it passes. Rejects on a silence, which may be a firewall. */
+  /** Why `/readyz` fails at that address; undefined if it passes. Rejects if there is no answer, since a firewall may be the cause. */
   async whyNotReady(address: string, signal: AbortSignal): Promise<string | undefined> {
     try {
       await this.#sessionAt(address).ready({ signal, timeoutMs: READY_MS });
@@ -127,9 +127,9 @@ export class KubernetesReader {
 }
 
 /**
- * By name, since Talos registers a Node by its hostname; by address for a cluster whose hostnames differ from the spec. Where names were swapped in
- * the file, the Node of that name is another machine. Where a machine was renamed, its Node of before keeps its address, and only the other one knows
- * in which boot the machine is.
+ * Finds a machine's Node by name, since Talos registers it by hostname, or by address if hostnames differ from the spec. If names were swapped
+ * in the file, the Node of that name is another machine. After a rename the old Node keeps the address, so the boot id identifies the current
+ * one.
  */
 export function kubernetesNodeOf(
   spec: MachineSpec,
@@ -149,12 +149,12 @@ export function kubernetesNodeOf(
   if (current !== undefined) return read(current, observed.source);
   const there = at(reachedAt);
   const isNamed = there?.ready !== true || named?.internalIps.includes(reachedAt ?? '') === true;
-  // Where it answers says more than where it is to be.
+  // Prefer the address at which the machine answers to its configured address.
   const node = (isNamed ? named : there) ?? there ?? at(wantedIp(spec));
   return read(node ?? null, observed.source);
 }
 
-/** Whether its kubelet has reported from this boot. A kubelet knows only the kernel's part of a container's boot id. */
+/** Whether the Node's kubelet has reported from this boot. For a container, the kubelet knows only the kernel's part of the boot id. */
 export function isOfBoot(node: KubernetesNodeObservation | undefined, bootId: string): boolean {
   return node?.bootId === bootId.split('@')[0];
 }

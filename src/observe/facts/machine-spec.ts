@@ -1,4 +1,4 @@
-/** What it takes to find a machine and to let it take its turn. A node of the file has it; so has a machine of the cluster that the file lacks. */
+/** The fields needed to find a machine and order changes to it. Covers both the file's nodes and cluster members missing from the file. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 
 export type MachineSpec = Pick<
@@ -8,7 +8,7 @@ export type MachineSpec = Pick<
   readonly address: { readonly kind: 'dhcp' } | { readonly kind: 'static' | 'reserved'; readonly ip: string };
 };
 
-/** The machines that a run works with: the nodes of the file, and others that it has to count or to take out. */
+/** The machines that a run works with: the file's nodes, and others that it must count or remove. */
 export interface Fleet extends Pick<Cluster, 'name' | 'limits'> {
   readonly nodes: readonly MachineSpec[];
 }

@@ -47,8 +47,8 @@ export async function readStage(
 }
 
 /**
- * From 1.14 on a controller installs beside the boot, and then requests a reboot. Nothing else makes that request, and its phase is not `installed`
- * before the reboot (siderolabs/talos runtime/unattended_install.go).
+ * From Talos 1.14 on, a controller installs during the boot and then requests a reboot. Nothing else makes that request, and the install phase
+ * becomes `installed` only after the reboot (siderolabs/talos runtime/unattended_install.go).
  */
 async function readPendingReboot(session: TalosNodeSession, options: CallOptions): Promise<MachineStage['unmet']> {
   const install = await readIfKnown(session, unattendedInstallKind, options);
@@ -62,7 +62,7 @@ async function readPendingReboot(session: TalosNodeSession, options: CallOptions
 
 export interface ExtensionFacts {
   readonly extensions: readonly string[];
-  /** Undefined for an image that no Image Factory made. */
+  /** Undefined if the image was not built by an Image Factory. */
   readonly schematic: string | undefined;
   readonly schematicText: string | undefined;
 }
@@ -76,7 +76,7 @@ export async function readExtensions(session: TalosNodeSession, options: CallOpt
   };
 }
 
-/** A cluster has few schematics, and each look at a node reads one. */
+/** Cached: a cluster has few schematics, and every observation of a node reads one. */
 const knownArguments = createMemo<Omit<KernelArguments, 'commandLine'>>(64);
 
 export async function readKernelArgs(
@@ -94,7 +94,7 @@ export async function readKernelArgs(
   };
 }
 
-/** A schematic of a newer factory may hold keys that are not known here: then its arguments are not known either. */
+/** Returns nothing if the schematic cannot be parsed, as with unknown keys from a newer Image Factory. */
 function argumentsOf(schematicText: string): Omit<KernelArguments, 'commandLine'> {
   try {
     const schematic = parseSchematic(schematicText);

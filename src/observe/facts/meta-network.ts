@@ -11,7 +11,7 @@ export async function readMetaNetwork(session: TalosNodeSession, options: CallOp
   return (await readAll(session, metaKeyKind, options)).find(({ key }) => key === NETWORK_KEY)?.value;
 }
 
-/** The same for all spellings of a document. The text itself may hold a WireGuard key. */
+/** Summarises the document independently of its formatting. The text is only hashed, since it may hold a WireGuard key. */
 export function summaryOf(text: string): NonNullable<FactValues['metaNetwork']> {
   const network = metaNetworkOf(text);
   return {

@@ -1,4 +1,4 @@
-/** A changed endpoint: nodes are sent to it, and the old one is given up, only when the new address exists. */
+/** Holds back an endpoint change until the new address exists. Until then the nodes keep the old endpoint. */
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -11,7 +11,7 @@ export interface MissingEndpoint {
   holds(difference: ConfigDifference): boolean;
 }
 
-/** Undefined where the endpoint stays, exists, or is outside of the cluster. */
+/** Undefined if the endpoint is unchanged, already exists, or is outside the cluster. */
 export function missingEndpoint(cluster: Cluster, observation: Observation): MissingEndpoint | undefined {
   const { host } = cluster.endpoint;
   const differencesOf = (name: string): readonly ConfigDifference[] | undefined => {
@@ -21,7 +21,7 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isOfEndpoint))) return undefined;
   const planes = controlPlanes(cluster);
   if (host === cluster.network.vip) {
-    // kube-vip gets the address in the round in which the last control plane learns not to take it for its own.
+    // kube-vip gets the VIP in the round in which the last control plane excludes it from its own addresses.
     const hasVip = hasKubeVip(cluster)
       ? planes.every(({ name }) => differencesOf(name)?.some((one) => excludes(host, one)) !== true)
       : planes.some(({ name }) => differencesOf(name)?.some(bringsVip) === false);
@@ -64,7 +64,7 @@ function bringsVip(difference: ConfigDifference): boolean {
   return isOfVip(difference) && difference.change !== 'removed';
 }
 
-/** A field of an interface until 1.11, then a document. */
+/** The VIP is an interface field up to Talos 1.11, and a document afterwards. */
 function isOfVip({ document, path }: ConfigDifference): boolean {
   return document.startsWith('Layer2VIPConfig/') ? path === '' : /\.vip(\.ip)?$/.test(path);
 }

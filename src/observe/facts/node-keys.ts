@@ -1,6 +1,6 @@
 /**
- * Differences between a Node in Kubernetes and its machine's config, most often because somebody edited the Node by hand. Talos takes a
- * label, annotation or taint that is free or equal, changes and removes only what it owns, and never touches the rest.
+ * Finds drift between a Kubernetes Node and its machine config, usually from manual edits. Talos claims a label, annotation or taint only if
+ * it is unset or equal, and changes or removes only those it owns.
  */
 import type { FieldWriter, KubernetesNode } from '../../kubernetes/port.ts';
 import { isRefusedToKubelets } from '../../spec/lint/registration.ts';
@@ -22,17 +22,17 @@ export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
 
 export interface NodeDrift {
   /**
-   * `overruled`: it has another value, which Talos never changes. `unwritten`: Talos should have written it and has not. `by-hand`: no
-   * config has it, and a person set it. `not-brought`: the file has another value, and Talos leaves the old one: `ichor apply` writes it.
+   * `overruled`: the Node has another value, which Talos never changes. `unwritten`: Talos should have written the key but has not. `by-hand`:
+   * a person set a key that no config has. `not-brought`: Talos will not apply the file's value, so `ichor apply` writes it.
    */
   readonly kind: 'overruled' | 'unwritten' | 'by-hand' | 'not-brought';
   readonly what: 'label' | 'annotation' | 'taint';
   readonly key: string;
-  /** Of the config and of the Node. Annotations may hold anything: their values are left out. */
+  /** The values in the config and on the Node. Omitted for annotations, which may hold anything. */
   readonly wanted?: string;
   readonly present?: string;
   readonly writer?: FieldWriter;
-  /** Of a taint that the file does not have: Ichor has written it to the Node. */
+  /** Marks a taint that Ichor wrote to the Node and that the file no longer has. */
   readonly isOwn?: true;
 }
 
@@ -62,7 +62,7 @@ export async function readNodeKeys(
   };
 }
 
-/** Talos takes them from the config alone (k8s/node_taint_spec.go); a control plane has one unless it says otherwise. */
+/** Talos takes taints only from the config (k8s/node_taint_spec.go). A control plane is tainted by default. */
 function mayHaveTaints(config = ''): boolean {
   return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
 }
@@ -86,7 +86,7 @@ function registeredTaints(config: string): Keys {
   );
 }
 
-/** Taints that the kubelet of a worker was once given and may not change any more: from the file, and from the running config. */
+/** A worker's taints that differ from the cluster file. Its kubelet sets them once, at registration, and may not change them. */
 function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
   const present = presentKeys(node, 'taints');
   const own = keysIn(node.annotations[OWN_TAINTS]);
@@ -105,7 +105,7 @@ function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: Kubernet
   }));
 }
 
-/** By worker, the taints of a cluster file. */
+/** The taints in a cluster file, keyed by worker. */
 export type WorkerTaints = Readonly<Record<string, Keys>>;
 
 export function workerTaints({ nodes }: Cluster): WorkerTaints {
@@ -116,7 +116,7 @@ function taintsOf({ taints }: Pick<NodeSpec, 'taints'>): Keys {
   return Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
 }
 
-/** For an offline plan: `seen` was found while the file gave the worker the taints `before`. */
+/** Updates the drift for an offline plan. `seen` was observed when the file gave the worker the taints `before`. */
 export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: NodeSpec): readonly NodeDrift[] {
   const now = taintsOf(spec);
   const edited = Object.keys({ ...now, ...before }).filter((key) => now[key] !== before[key]);
@@ -172,12 +172,12 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
   }
 }
 
-/** Programs that a person controls; kubelets, operators and cloud controllers own their keys. */
+/** Matches interactive tools. Keys written by kubelets, operators and cloud controllers are not drift. */
 function isByHand(writer: FieldWriter | undefined): boolean {
   return writer !== undefined && /^(kubectl|k9s|lens|headlamp|mozilla)\b/i.test(writer.manager);
 }
 
-/** Keys that a worker's own Talos may not set can only be set from outside, and kubectl has annotations of its own. */
+/** Whether the key could be set in the config. Excludes labels forbidden to a worker, condition taints, and kubectl's annotations. */
 function mayStandInConfig({ role }: NodeSpec, kind: KeyKind, key: string): boolean {
   if (kind === 'annotations') return !key.startsWith('kubectl.kubernetes.io/');
   if (kind === 'taints') return !key.startsWith('node.kubernetes.io/');
@@ -189,13 +189,13 @@ function presentKeys(node: KubernetesNode, kind: KeyKind): Keys {
   return Object.fromEntries(node.taints.map((taint) => [taint.key, taintText(taint)]));
 }
 
-/** Of an annotation that lists keys. */
+/** Parses an annotation that holds a JSON list of keys. */
 export function keysIn(annotation = '[]'): ReadonlySet<unknown> {
   try {
     const owned: unknown = JSON.parse(annotation);
     return new Set(Array.isArray(owned) ? owned : []);
   } catch {
-    // Also edited by hand: then Talos cannot read it either.
+    // The annotation is malformed, so Talos cannot read it either.
     return new Set();
   }
 }

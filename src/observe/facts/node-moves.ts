@@ -1,4 +1,4 @@
-/** Which running nodes are to get another address, and which have one already that their pods do not know yet. */
+/** Finds running nodes whose address will change, or has changed while their pods still use the old one. */
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodesInTurn } from './node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
@@ -7,13 +7,13 @@ export interface NodeMove {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly from: string;
-  /** Absent where a DHCP server will choose it. */
+  /** Absent if DHCP will assign the address. */
   readonly to?: string;
-  /** It has the new address, or tries it, and has not rebooted since. */
+  /** True if the node has the new address, possibly in try mode, and has not rebooted since. */
   readonly isBegun: boolean;
 }
 
-/** In the order in which the nodes have their turns. */
+/** Returns the moves in rollout order. */
 export function movesOf(cluster: Cluster, observation: Observation): readonly NodeMove[] {
   return nodesInTurn(cluster, observation).flatMap((node): readonly NodeMove[] => {
     const observed = nodeIn(observation, node.name);
@@ -39,7 +39,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
   });
 }
 
-/** Whether the file takes this static address away: alone, or with the whole document of the link that Ichor gave it. */
+/** Whether the cluster file removes this static address, alone or with Ichor's whole link document. */
 function givesUp({ facts }: NodeObservation, address: string): boolean {
   return (valueOf(facts.config)?.differences ?? []).some(
     ({ document, path, from = '', change, mayGo }) =>
@@ -53,12 +53,12 @@ function ipsIn(shown: string): readonly string[] {
   return shown.match(/[\da-f.:]+(?=\/)/g) ?? [];
 }
 
-/** Without prefix lengths; undefined where they were not read. */
+/** The node's addresses without prefix lengths. Undefined if they were not read. */
 export function addressesOf({ facts }: NodeObservation): readonly string[] | undefined {
   return valueOf(facts.addresses)?.map((address) => address.replace(/\/\d+$/, ''));
 }
 
-/** The one that it has lost in this boot: what runs there was started with it. */
+/** The address that the node gave up during this boot. Its running processes were started with it. */
 export function formerAddress(observed: NodeObservation): string | undefined {
   const former = valueOf(observed.facts.kubernetesNode)?.formerPlace;
   const bootId = valueOf(observed.facts.bootId);
@@ -66,7 +66,7 @@ export function formerAddress(observed: NodeObservation): string | undefined {
   return addressesOf(observed)?.includes(former.address) === false ? former.address : undefined;
 }
 
-/** What gives the node this address apart from its config, where Ichor can change that. */
+/** The source besides the config that gives the node this address, if Ichor can change that source. */
 export function platformHolding({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
   if (valueOf(facts.metaNetwork)?.addresses.includes(address) === true) return 'META';
   const machine = valueOf(facts.virtualMachine);
@@ -81,5 +81,5 @@ export function holderOf(address: string, { nodes }: Observation, asking: string
   return nodes.find((other) => other.node !== asking && addressesOf(other)?.includes(address) === true)?.node;
 }
 
-/** Settings that move with the node. With the old ones, etcd and the kubelet would find none of the node's addresses fit to be told to others. */
+/** Settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no address to advertise. */
 export const SUBNETS = /\b(?:advertisedSubnets|listenSubnets|etcd\.subnet|nodeIP\.validSubnets)\b/;

@@ -1,4 +1,4 @@
-/** How far a node is, read from what was observed of it, and the same in words: the reasons of a plan's steps. */
+/** Derives a node's state from its observation, and words it as reasons for a plan's steps. */
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { NO_ETCD_HERE, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
 
@@ -18,7 +18,7 @@ export function isResetting({ facts }: NodeObservation): boolean {
   return valueOf(facts.stage)?.stage === 'resetting';
 }
 
-/** It was a member in this boot, and is none any more. */
+/** True if the node has left etcd during this boot. */
 export function hasLeftEtcd(observed: NodeObservation): boolean {
   const etcd = valueOf(observed.facts.etcd);
   return etcd?.kind === 'none' && etcd.hasLeft === true;
@@ -32,7 +32,7 @@ export function isLeftLearner(etcd: EtcdObservation, now: number): boolean {
   return etcd.kind === 'member' && etcd.self.learner && now - (etcd.learnerSince ?? now) >= PROMOTION_ENDS_MS;
 }
 
-/** A voter that carries its part of the quorum. It does so also while etcd has an alarm. */
+/** A healthy voter that counts towards quorum, even while etcd has an alarm. */
 export function isVoter(observed: NodeObservation): boolean {
   const etcd = valueOf(observed.facts.etcd);
   return etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner;
@@ -52,12 +52,12 @@ export function etcdAlarms({ nodes }: Pick<Observation, 'nodes'>): readonly Etcd
   return [...new Set(all)];
 }
 
-/** Two machines' clocks may be so far apart. */
+/** The tolerated clock skew between two machines. */
 const CLOCKS_APART_MS = 10_000;
 
 /**
- * When a node joined the cluster that it holds on to although that is gone: it has a kubelet that has joined, Kubernetes does not know it,
- * and both its certificate and its start are older than the cluster that answers now. Undefined: it does not, or that is not known.
+ * If the node still belongs to a previous cluster, returns when it joined. That is so if its kubelet has joined but has no Node, and both the
+ * kubelet's certificate and its start predate the current cluster. Undefined otherwise, or if unknown.
  */
 export function earlierCluster(observed: NodeObservation): number | undefined {
   const kubelet = valueOf(observed.facts.kubelet);
@@ -101,12 +101,12 @@ export function readyText(observed: NodeObservation): string {
     : `Node ${observed.node} is not Ready: ${node.value.why ?? 'no reason given'}`;
 }
 
-/** After "waiting for". */
+/** The text that follows "waiting for". */
 export function readyWait(observed: NodeObservation): string {
   return `${observed.node} to be Ready (${readyText(observed)})`;
 }
 
-/** A control plane that has lost only its config. Talos shows what is on EPHEMERAL when it has one again. */
+/** True for a control plane that may have lost only its config. Talos shows EPHEMERAL's contents only once it has a config again. */
 export function mayHideEtcd({ reached, facts }: NodeObservation): boolean {
   const hasPartition = valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
   return (
@@ -118,7 +118,7 @@ export function hiddenEtcdText(names: readonly string[]): string {
   return `${names.join(', ')} may still have etcd data on EPHEMERAL, which Ichor cannot read in maintenance`;
 }
 
-/** Its machine is on, although its Talos API does not answer. */
+/** True if the machine is on, although its Talos API does not answer. */
 export function hasOpenPort({ reached }: NodeObservation): boolean {
   return reached.kind === 'unreachable' && reached.ports?.some(({ state }) => state === 'open') === true;
 }

@@ -1,15 +1,12 @@
-/**
- * In which order a plan changes nodes. Every kind of step that goes from node to node keeps to it: with two orders in one plan, steps would wait
- * for each other.
- */
+/** The order in which a plan changes nodes. Every rolling step uses it, since two orders in one plan would deadlock. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { isNotReady } from './kubernetes-nodes.ts';
 import { waveOf } from './waves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
 
 /**
- * The canary, then wave by wave: control planes, the one that has the VIP last, then workers; else as in the file. Workers that are not Ready go before
- * other workers, which wait for them in any case: the change may be what mends them.
+ * The canary comes first, then each wave: its control planes with the VIP holder last, then its workers, otherwise in file order. Failing
+ * workers precede healthy ones, which would wait for them anyway, and the change may be their fix.
  */
 export function nodesInTurn(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   const owner = vipOwner(cluster, observation);
@@ -28,8 +25,8 @@ export function nodesInTurn(cluster: Cluster, observation: Observation): readonl
 const [CANARY, TO_MEND, CANARY_TO_MEND] = [-1, -2, -3];
 
 /**
- * The groups that go one after another, as ascending numbers: the canary, then the waves. Where workers that are not Ready use up `maxUnavailable`, no
- * other worker can go before they are mended: then they go first, also before the canary and earlier waves.
+ * Numbers the rollout groups in order: the canary, then the waves. If failing workers use up `maxUnavailable`, they block all other workers,
+ * so they come before even the canary.
  */
 export function groupsOf(cluster: Cluster, observation: Observation): (node: string) => number {
   const { canary, maxUnavailable } = cluster.limits;
@@ -42,14 +39,14 @@ export function groupsOf(cluster: Cluster, observation: Observation): (node: str
   return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_MEND : TO_MEND);
 }
 
-/** Kubernetes marks a Node as not Ready almost a minute after its kubelet has stopped, and the correction may come sooner. */
+/** Also checks the kubelet, since Kubernetes marks a Node NotReady almost a minute after the kubelet stops, and the fix may come sooner. */
 function isFailingWorker(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
   const isKubeletLate = facts && valueOf(facts.notInEffect)?.some(({ part }) => part === 'kubelet');
   return isKubeletLate === true || isNotReady(name, observation);
 }
 
-/** The other control planes wait for it in any case. */
+/** A failing control plane is changed first, since the others would wait for it anyway. */
 function isFailingPlane(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
   if (facts === undefined) return false;

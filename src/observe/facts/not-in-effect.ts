@@ -1,6 +1,6 @@
 /**
- * What of its running config a node has not brought into effect: Talos stores a change at once, and the controllers that follow it need a moment,
- * or fail. Everything is compared by the node's own clock.
+ * Finds settings in a node's running config that have not taken effect. Talos stores a change at once, but its controllers take a moment, or
+ * fail. All times are by the node's clock.
  */
 import { fieldsOf, listField, type Fields } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -17,7 +17,7 @@ export interface LatePart {
   /** A service or static pod, `sysctl NAME`, or a field that a document overrides: `machine.sysctls.NAME`. */
   readonly part: string;
   readonly why: string;
-  /** The value itself was not taken, so no restart helps. */
+  /** The value itself was rejected, so a restart does not help. */
   readonly isRefused?: true;
 }
 
@@ -69,7 +69,7 @@ async function kernelParameters(session: TalosNodeSession, options: CallOptions)
   return [...late, ...overridden(config, wanted)].map((part) => ({ ...part, isRefused: true }));
 }
 
-/** Talos takes both forms side by side, and the document wins. */
+/** Talos accepts both the field and the document, and the document wins. */
 function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LatePart[] {
   const machine = fieldsOf(
     (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],
@@ -93,7 +93,7 @@ async function configText(session: TalosNodeSession, options: CallOptions): Prom
   return (await readActiveMachineConfig(session, options))?.text ?? '';
 }
 
-/** By the names of their statuses. */
+/** The config's kernel parameters, keyed by the ids of their status resources. */
 function parametersIn(config: string): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>();
   const note = (prefix: string, values: unknown): void => {
@@ -113,7 +113,7 @@ const EXTENSION_CONFIGS = {
   type: 'ExtensionServiceConfigStatuses.runtime.talos.dev',
 } as const;
 
-/** With one setting that it does not know Talos takes none of them, and the kubelet runs on as it was. */
+/** If one kubelet setting is unknown, Talos applies none of them, and the kubelet keeps its old config. */
 async function kubeletSettings(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
   const spec = fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec);
   const args = listField(spec, 'args').map(String);
@@ -133,12 +133,12 @@ async function kubeletSettings(session: TalosNodeSession, options: CallOptions):
     : [{ part: 'kubelet', why: `Talos has not taken ${missing.join(', ')}`, isRefused: true }];
 }
 
-/** Talos writes the kubelet's config through its Go type, which leaves these out. */
+/** Talos serialises the kubelet's config through its Go type, which omits zero values. */
 function isZero(value: unknown): boolean {
   return typeof value === 'object' && value !== null ? Object.keys(value).length === 0 : !value;
 }
 
-/** Services that start anew for a change of what they were started with. */
+/** Checks the services that must restart when their config changes. */
 async function restarted(
   session: TalosNodeSession,
   services: readonly ServiceInfo[],
@@ -154,7 +154,7 @@ async function restarted(
   ];
   return changes.flatMap(({ id, at }) => {
     const service = services.find((one) => one.id === id);
-    // A document may be there before its extension is.
+    // An extension's config document may exist before the extension is installed.
     if (service === undefined) return [];
     const startedAt = startOf(service);
     if (startedAt === undefined) return [{ part: id, why: `it is ${service.state}` }];
@@ -169,7 +169,7 @@ async function restarted(
 
 const STATIC_PODS = { namespace: 'k8s', type: 'StaticPods.kubernetes.talos.dev' } as const;
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
-/** Kubernetes tells the start of a pod in whole seconds. */
+/** Kubernetes reports a pod's start time in whole seconds. */
 const SECOND_MS = 1_000;
 
 async function staticPods(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
@@ -193,7 +193,7 @@ function statusOf(statuses: readonly StaticPodStatus[], pod: string): StaticPodS
   return statuses.find(({ id }) => id.startsWith(`kube-system/${pod}-`));
 }
 
-/** Parts of a node that do not run with its present config, with an API server that does not pass `/readyz`. */
+/** The node's components that do not run its current config, plus its API server if `/readyz` fails. */
 export function lateParts({ facts }: NodeObservation): readonly LatePart[] {
   const late = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);

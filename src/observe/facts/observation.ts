@@ -1,6 +1,6 @@
 /**
- * What the machines say of themselves at one moment: plain JSON data without secrets. Each fact is either read, with its source, or
- * not read, with the reason; nothing is ever assumed in its place.
+ * An observation is the machines' state at one moment, as plain JSON without secrets. Each fact is either read, with its source, or unread,
+ * with the reason. Nothing is assumed.
  */
 import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
 import type { BalancerLook } from '../../kubernetes/balancer-look.ts';
@@ -35,52 +35,55 @@ export interface Observation {
   readonly at: number;
   /** The same moment on the run's monotonic timer. An observation that was not read from machines has none. */
   readonly monotonicAt?: number;
-  /** One for each node of the spec that was asked for, in spec order. */
+  /** One entry per requested node, in spec order. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
-  /** The state of each secret. Only in a whole observation of a cluster that has a bundle. */
+  /** The state of each secret. Present only in a full observation of a cluster that has a bundle. */
   readonly bundle?: BundleState;
-  /** Only where the file has something to install into the cluster. */
+  /** Present only if the cluster file has add-ons to install. */
   readonly platform?: Fact<PlatformObservation>;
-  /** The CNI as the GitOps repository holds it, null when it does not; only while the cluster has none. */
+  /** The CNI declared in the GitOps repository, or null. Read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
   /** Objects of Talos' own manifests; only while Kubernetes is not at the version of the file. */
   readonly manifests?: Fact<readonly ManifestLook[]>;
-  /** Objects of Talos' built-in manifests that the cluster lacks; only in a whole observation, and only where there are some. */
+  /** Objects of Talos' built-in manifests that the cluster lacks, if any. Read only in a full observation. */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
   /** The configs have kube-proxy switched off, and the DaemonSet that Talos created is still there. */
   readonly hasLeftoverProxy?: true;
   /** A run has sent configs that change Talos' manifests, and has not brought their objects up to date yet. */
   readonly areManifestsDue?: true;
-  /** Only before an upgrade to a Kubernetes that no longer serves some resources. */
+  /** Read only before an upgrade to a Kubernetes version that removes API resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
-  /** Machines that run with this cluster's certificates and are none of `nodes`; only where there are some. */
+  /** Machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
-  /** Only where control planes belong to several etcd clusters: what their API servers and the endpoint serve. */
+  /** The clusters served by each API server and by the endpoint. Present only if the control planes form several etcd clusters. */
   readonly served?: readonly ServedCluster[];
-  /** PodDisruptionBudgets that a run has taken out and not put back; only where there are some. */
+  /** PodDisruptionBudgets that a run has suspended and not restored, if any. */
   readonly suspendedBudgets?: readonly SuspendedBudget[];
-  /** Objects of Argo CD and Flux that a run has paused for that, and not resumed; only where there are some. */
+  /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
-  /** Only where the file names a load balancer in front of the API, and it answers. */
+  /** Present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerLook;
-  /** The address that the control planes are to share, when another machine has it. */
+  /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
 }
 
-/** Objects of a resource that the Kubernetes of the file does not serve. */
+/** Objects of an API resource that the target Kubernetes version no longer serves. */
 export interface RemovedObjects {
   /** `podgroups.scheduling.k8s.io/v1alpha2` */
   readonly resource: string;
-  /** With their namespace. */
+  /** The object names, with their namespaces. */
   readonly names: readonly string[];
-  /** The first that does not serve it. */
+  /** The Kubernetes minor that removes the resource. */
   readonly minor: string;
-  /** The version in which they stay. Then only those are named that somebody wrote in the removed one, each with that writer. */
+  /**
+   * The API version that still serves the objects. If set, `names` lists only objects written through the removed version, each with its
+   * writer.
+   */
   readonly successor?: string;
 }
 
-/** How a machine was met. `foreign` answers with another Talos CA than the bundle's; `mistaken` is another machine than the spec means. */
+/** The result of contacting a machine. `foreign`: its Talos CA is not the bundle's. `mistaken`: it is not the machine in the spec. */
 export type Reached =
   | { readonly kind: 'maintenance'; readonly address: string; readonly fingerprint?: string }
   | { readonly kind: 'secure'; readonly address: string; readonly via?: string }
@@ -91,21 +94,21 @@ export type Reached =
       readonly tried: readonly string[];
       readonly code: IchorErrorCode;
       readonly why: string;
-      /** Advice where the machine answers but cannot be talked to. */
+      /** Advice for a machine that answers but accepts no session. */
       readonly hint?: string;
-      /** How a connection to Talos' port fares at each address tried; only of a thorough look. */
+      /** The Talos port's state at each address tried. Set only by a thorough observation. */
       readonly ports?: readonly PortLook[];
-      /** The signs at its addresses since it last answered in this run. */
+      /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
 
-/** Why nothing can be seen of a machine from here. */
+/** Why this computer cannot send packets to a machine. */
 export type Barrier = PortState & ('no-route' | 'barred');
 
-/** A part of the time in which a machine does not answer: its system is up and Talos' port closed, or there is no sign of it. */
+/** One phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
 export interface AwayPhase {
   readonly isUp: boolean;
-  /** No packet leaves this computer for it. */
+  /** Set if no packet for the machine leaves this computer. */
   readonly barrier?: Barrier;
   /** Milliseconds since the epoch, by the run's clock. */
   readonly since: number;
@@ -121,15 +124,15 @@ export interface NodeObservation {
   readonly facts: NodeFacts;
 }
 
-/** What each fact about a node holds. `observer/node-facts.ts` lists their readers. */
+/** The value type of each node fact. `observer/node-facts.ts` lists their readers. */
 export interface FactValues {
   readonly identity: MachineIdentity;
   /** The release that the node reports, without a builder's suffix: `v1.13.9`. */
   readonly talos: string;
   readonly stage: MachineStage;
-  /** The news of an install that is in progress or has failed. */
+  /** The progress of a running install, or the error of a failed one. */
   readonly install: InstallObservation;
-  /** Why the first boot after an upgrade failed, in Talos' words; only where this run has followed it. */
+  /** Talos' error from a failed first boot after an upgrade. Known only if this run watched the boot. */
   readonly bootFailure: string;
   /** The installer image that was written in this boot, and that the next boot starts. */
   readonly unbootedImage: string | null;
@@ -148,55 +151,55 @@ export interface FactValues {
   /** Addresses with prefix length, loopback and Kubernetes' own left out. */
   readonly addresses: readonly string[];
   readonly kubernetesNode: KubernetesNodeObservation | null;
-  /** Where its Node is not as its config makes it. */
+  /** Differences between the Node object and the node's config. */
   readonly nodeDrift: readonly NodeDrift[];
-  /** Only read where Kubernetes does not know the Node: why that may be. */
+  /** Read only if Kubernetes has no Node for the machine, to find out why. */
   readonly kubelet: KubeletObservation;
-  /** Facts from the hypervisor; null when Ichor does not make the machine. */
+  /** Facts from the hypervisor; null if Ichor does not manage a VM for the node. */
   readonly virtualMachine: MachineLook | null;
-  /** What its BMC or plug says. A whole observation reads it only of a node that does not answer. */
+  /** The report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
   readonly power: PowerReport;
-  /** Talos ends it when it is running and ready for the first time. */
+  /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
-  /** Only read while the record of its installer waits for that proof. */
+  /** True in the first boot of an upgrade. Read only while the installer record awaits that proof. */
   readonly isUpgradeBoot: boolean;
   /** META key 10; null when the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
-  /** Another one after each boot: that of the kernel, and in a container also the time at which Talos started. */
+  /** Changes with each boot: the kernel's boot id, plus Talos' start time in a container. */
   readonly bootId: string;
   readonly configKinds: {
     readonly kinds: readonly string[];
-    /** The tag of the installer. No upgrade changes it, so it tells with which Talos the node was installed. */
+    /** The installer's tag in the config. Upgrades do not change it, so it shows the originally installed version. */
     readonly installedWith?: string;
-    /** The defaults of new clusters that it does not switch on (`new-defaults.ts`). Earlier releases wrote neither this nor `etcd`. */
+    /** The defaults of new clusters that this config does not enable (`new-defaults.ts`). Earlier releases wrote neither this nor `etcd`. */
     readonly lacks?: readonly string[];
-    /** Only where it names arguments or an image. */
+    /** Present only if the config sets etcd's arguments or image. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
   };
   readonly configTrial: ConfigTrial;
   readonly notInEffect: readonly LatePart[];
-  /** Settings of the file that its active config has, and that it does not run. */
+  /** Settings from the cluster file that are in the active config, but not in effect. */
   readonly ineffective: readonly IneffectiveSetting[];
-  /** What only an install changes: the architecture, the platform, and a hash of each META entry. */
+  /** Properties that only an install changes: the architecture, the platform, and a hash of each META entry. */
   readonly bootMedium: {
     readonly arch: string;
     readonly platform: string;
-    /** Only read where the file asks for it. */
+    /** Read only if the cluster file asks for Secure Boot. */
     readonly isSecureBoot?: boolean;
     readonly meta: readonly string[];
   };
-  /** Since when each service and static pod runs, by the node's clock. */
+  /** The start time of each service and static pod, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**
-   * The answer of its own API server to `/readyz`. Before Talos 1.14 that pod has no probe, so it is Ready whatever it serves. Unread where there is
-   * none, and where no answer gets here.
+   * The `/readyz` result of the node's API server. Before Talos 1.14 that pod has no probe, so it is Ready regardless. Unread if the node has
+   * no API server, or it is unreachable from here.
    */
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
-  /** Whether its etcd database is well below the quota of its config. Only read while there is an alarm. */
+  /** Whether the node's etcd database is well below its quota. Read only during an alarm. */
   readonly hasEtcdRoom: boolean;
   readonly kubernetesParts: readonly KubernetesPart[];
   readonly bundleMatch: BundleMatch;
-  /** Only read by a rotation. `hasStaged`: the config for its next boot is not the running one. */
+  /** Read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
   readonly rotation: {
     readonly secrets: Readonly<Record<string, HeldSecret>>;
     readonly hasStaged: boolean;
@@ -227,25 +230,25 @@ export interface MachineIdentity {
 export interface KernelArguments {
   /** The kernel's arguments. */
   readonly commandLine: readonly string[];
-  /** `extraKernelArgs` of the running schematic; absent where the image does not tell. */
+  /** `extraKernelArgs` of the running schematic, if the image reports one. */
   readonly ofSchematic?: readonly string[];
-  /** Names the rest of that schematic, whatever the order in it. */
+  /** Identifies the rest of the schematic, regardless of order. */
   readonly contentId?: string;
   /** The name of that schematic's overlay. */
   readonly overlay?: string;
 }
 
 export interface MachineStage {
-  /** Talos' own word: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
+  /** Talos' stage name: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
   readonly stage: string;
   readonly ready: boolean;
   readonly unmet: readonly { readonly name: string; readonly reason: string }[];
 }
 
 export interface InstallObservation {
-  /** Of the installer's pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
+  /** The progress of the installer pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
   readonly pull?: string;
-  /** In Talos' words. */
+  /** Talos' error message. */
   readonly failure?: string;
 }
 
@@ -267,75 +270,78 @@ export interface ObservedDisk {
   readonly symlinks?: readonly string[];
   /** Data of another system that is recognised as such: `Ceph OSD on /dev/sdb`. */
   readonly foreign?: readonly string[];
-  /** Its contents by partition label or file system, without Talos' own boot partitions. Empty: nothing could be lost. */
+  /** The disk's partition labels or file systems, without Talos' boot partitions. Empty means that no data could be lost. */
   readonly contents: readonly string[];
-  /** Talos has not looked at it yet, or cannot read it: that `contents` is empty says nothing. */
+  /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
-  /** The largest piece of free space; absent where the node does not tell where partitions begin. */
+  /** The largest contiguous free space. Absent if the node reports no partition offsets. */
   readonly freeBytes?: number;
 }
 
 export interface SystemDisk {
   readonly devPath: string;
-  /** Kernel names change between boots; this does not. */
+  /** Stable across boots, unlike the kernel's device name. */
   readonly serial?: string;
 }
 
 export interface ObservedVolume {
   /** `EPHEMERAL`, `u-data`; also the label of its partition. */
   readonly id: string;
-  /** Talos' word: `ready`, `waiting`, `failed`, `missing`, `located` …; `undeclared` for a partition without a document. */
+  /** Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without a config document. */
   readonly phase: string;
-  /** Why it failed, in Talos' words. */
+  /** Talos' error message. */
   readonly error?: string;
   readonly type: string;
   readonly location?: string;
-  /** Of its partition: `/dev/nvme0n1`. */
+  /** The disk that holds the partition, such as `/dev/nvme0n1`. */
   readonly disk?: string;
-  /** GPT UUID of its partition: another one once it was made anew. */
+  /** The partition's GPT UUID, which changes when it is recreated. */
   readonly partition?: string;
   readonly sizeBytes?: number;
   readonly filesystem?: string;
-  /** Absent where Talos has neither opened the partition nor recognised its content. */
+  /** Absent if Talos has neither opened the partition nor recognised its content. */
   readonly isEncrypted?: boolean;
-  /** Talos could not write all keys of the config into its header. */
+  /** Talos could not write all configured encryption keys into the volume's header. */
   readonly lacksKeys?: true;
   readonly mountedAt?: string;
-  /** Free space directly behind the partition, into which it could grow; absent where the node does not tell. */
+  /** Free space directly after the partition, into which it could grow. Absent if unknown. */
   readonly freeBehindBytes?: number;
-  /** The largest piece of free space on its disk once its partition is gone; absent where the node does not tell. */
+  /** The largest contiguous free space on the disk if this partition were deleted. Absent if unknown. */
   readonly roomBytes?: number;
 }
 
 export interface ObservedLink {
   readonly name: string;
   readonly mac: string;
-  /** The factory's address, where it differs from the present one (bonds). */
+  /** The factory MAC, if it differs from the current one, as in a bond. */
   readonly permanentMac?: string;
-  /** Other names by which a config can select it: `enp0s18`, `enx` with its MAC. */
+  /** Other names by which a config can select the link: `enp0s18`, or `enx` plus the MAC. */
   readonly altNames?: readonly string[];
   readonly physical: boolean;
   readonly up: boolean;
 }
 
-/** The running machine config against the rendered one. Values never appear: the digest is keyed, the differences redacted. */
+/**
+ * The comparison of the running machine config with the rendered one. It holds no secrets: the digest is keyed, and the differences are
+ * redacted.
+ */
 export interface ConfigObservation {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];
-  /** A rebuild that has not ended has given it this config. */
+  /** Set if the config comes from an unfinished rebuild. */
   readonly rebuiltFor?: RebuildScope;
-  /** It runs with all parts that features hold back at first; absent also where none is held back. */
+  /** The config includes all parts that features initially hold back. Absent if no feature holds any back. */
   readonly hasHeldParts?: true;
-  /** It was compared in the documents of Talos 1.14, and is written in them with its next change. */
+  /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
-  /** What the config for its next boot changes and the spec does not ask for; absent when there is nothing. */
+  /** Changes staged for the next boot that the spec does not ask for, if any. */
   readonly unwantedStored?: readonly ConfigDifference[];
-  /** What that config changes when the spec asks for all of it; absent when there is nothing. */
+  /** Changes staged for the next boot, if the spec asks for all of them. */
   readonly wantedStored?: readonly ConfigDifference[];
   /** Parts of the config that the node's image needs and that are missing; absent when there are none. */
   readonly lacks?: readonly ConfigDifference[];
-  /** Whether the config that the next boot reads has it; absent with `lacks`. */
+  /** Whether the config for the next boot has the parts in `lacks`. Absent if `lacks` is. */
   readonly isStored?: boolean;
   /** Parts of the config for extensions that the spec no longer names; absent when there are none. */
   readonly leftovers?: readonly Leftover[];
@@ -346,17 +352,17 @@ export type EtcdObservation =
   | {
       readonly kind: 'none';
       readonly service: string;
-      /** It was a member and has left: Talos starts etcd again with the next boot, and not before. */
+      /** The node has left etcd. Talos does not start etcd again until the next boot. */
       readonly hasLeft?: true;
       /** Talos' message about a service that has failed. */
       readonly problem?: string;
     }
-  /** There is data, or the service runs, but it does not answer (yet): it must count as a member. */
+  /** etcd has data or is running, but does not answer. The node must count as a member. */
   | {
       readonly kind: 'silent';
       readonly service: string;
       readonly why: string;
-      /** It answers, and says that most of the members are missing. */
+      /** The member answers, but has no leader because quorum is lost. */
       readonly isLeaderless?: true;
     }
   | {
@@ -365,9 +371,9 @@ export type EtcdObservation =
       readonly healthy: boolean;
       readonly self: EtcdMember;
       readonly members: readonly EtcdMember[];
-      /** They belong to the cluster: every member reports all of them. */
+      /** Alarms are cluster-wide: every member reports all of them. */
       readonly alarms?: readonly EtcdAlarmName[];
-      /** Of a learner: since when its etcd runs, by its own clock. */
+      /** When a learner's etcd started, by the node's clock. */
       readonly learnerSince?: number;
     };
 
@@ -375,15 +381,15 @@ export interface OtherMachine {
   readonly address: string;
   readonly hostname?: string;
   readonly etcd?: EtcdObservation;
-  /** It was found at the address of this member of etcd, and may be that member. */
+  /** The etcd member at whose address the machine was found, and which it may be. */
   readonly memberId?: string;
-  /** It was found at the address of this node of the file. */
+  /** The node in the cluster file at whose address the machine was found. */
   readonly placeOf?: string;
 }
 
-/** A Kubernetes cluster, told from others with the same secrets by its birth. */
+/** A Kubernetes cluster. Its creation time distinguishes it from others with the same secrets. */
 export interface ServedCluster {
-  /** The control plane that serves it; absent for the endpoint. */
+  /** The control plane that serves the cluster; absent for the endpoint. */
   readonly by?: string;
   /** Milliseconds since the epoch. */
   readonly bornAt: number;
@@ -393,7 +399,7 @@ export interface ServedCluster {
 export interface EtcdMember {
   /** 16 hexadecimal digits. */
   readonly id: string;
-  /** Empty until etcd has started there. */
+  /** Empty until the member has started. */
   readonly hostname: string;
   readonly learner: boolean;
   readonly peerUrls: readonly string[];
@@ -406,14 +412,14 @@ export interface ServiceObservation {
   readonly message?: string;
 }
 
-/** Milliseconds since the epoch, each by the clock of the machine that says it. */
+/** Times are milliseconds since the epoch, each by the clock of the reporting machine. */
 export interface KubeletObservation {
-  /** It has registered since it started, and says that its Node does not exist. */
+  /** The kubelet has registered since it started, and now reports that its Node does not exist. */
   readonly hasLostNode?: true;
   readonly startedAt: number;
-  /** When an API server first signed it a certificate; null: it has never been in a cluster. */
+  /** When the kubelet's first certificate was signed; null if it has never joined a cluster. */
   readonly joinedAt: number | null;
-  /** When the cluster that answers now was born; absent while none answers. */
+  /** The current cluster's creation time. Absent while no API server answers. */
   readonly clusterBornAt?: number;
 }
 
@@ -438,31 +444,31 @@ export interface KubernetesNodeObservation {
   readonly name: string;
   readonly internalIps: readonly string[];
   readonly kubelet: string;
-  /** In which boot the kubelet has said that: a Node stays Ready for 40 s after its machine went away. */
+  /** The boot that this status comes from. A Node stays Ready for 40 s after its machine goes down. */
   readonly bootId?: string;
-  /** Of the machine behind it, in lower case. */
+  /** The machine's UUID, in lower case. */
   readonly systemUuid?: string;
-  /** Made by Talos with its STATE partition. */
+  /** Generated by Talos together with the STATE partition. */
   readonly machineId?: string;
   readonly ready: boolean;
   /** The Ready condition's message when not ready. */
   readonly why?: string;
-  /** Not ready for no other reason than that no CNI runs yet. */
+  /** True if the Node is not ready only because no CNI runs yet. */
   readonly waitsForCni: boolean;
   readonly schedulable: boolean;
-  /** The run of Ichor that has cordoned it for the time in which it is taken away. */
+  /** The Ichor run that cordoned the Node for a disruption. */
   readonly cordonedBy?: string;
-  /** A run has taken it away, and the gates of the file have not passed, or not run their commands, since. */
+  /** Since a run disrupted the node, its gates have not passed or their commands have not run. */
   readonly areGatesDue?: true;
-  /** As recorded; `installer.ts` decides whether it still holds. */
+  /** The recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;
-  /** Noted before its address was changed. */
+  /** The address and boot id recorded before an address change. */
   readonly formerPlace?: FormerPlace;
-  /** Keys that keep pods off it, those aside that Kubernetes sets by the node's state. */
+  /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */
   readonly taints?: readonly string[];
-  /** Milliseconds since the epoch, where it is not schedulable and Kubernetes tells since when. */
+  /** When the Node was cordoned, if known, in milliseconds since the epoch. */
   readonly cordonedAt?: number;
-  /** Images that are pulled there may be evicted before they are used. */
+  /** Under disk pressure, pulled images may be evicted before they are used. */
   readonly hasDiskPressure?: true;
 }
 
@@ -484,8 +490,8 @@ export function nodeIn(observation: Observation, name: string): NodeObservation 
 }
 
 /**
- * `filtered`: no answer at all. `no-host`: a router, a firewall or the own network card says that nobody is there. `no-route`: the own
- * computer knows no way. `barred`: the own computer forbids it.
+ * `filtered`: no answer at all. `no-host`: a router, a firewall or the local interface reports the host as unreachable. `no-route`: this
+ * computer has no route. `barred`: this computer blocks the connection.
  */
 export type PortState = 'open' | 'refused' | 'filtered' | 'no-host' | 'no-route' | 'barred';
 

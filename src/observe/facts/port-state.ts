@@ -6,7 +6,7 @@ export function describePort({ address, port, state }: PortLook): string {
   return `${address.includes(':') ? `[${address}]` : address}:${port} ${WORDS[state]}`;
 }
 
-/** The same where the address does not matter. */
+/** Describes a barrier without naming the address. */
 export function describeBarrier(barrier: Barrier): string {
   return BARRIERS[barrier];
 }
@@ -39,9 +39,9 @@ const BARRIERS: Readonly<Record<Barrier, string>> = {
 };
 
 const HINTS: Readonly<Record<PortState, string>> = {
-  open: 'Look at the console of the machine: Talos may hang, or something else may listen there. A reboot often ends it.',
+  open: 'Look at the console of the machine: Talos may hang, or something else may listen there. A reboot often fixes it.',
   refused:
-    'Wait while it boots. If it stays so, it runs no Talos (look at its console and its boot medium), or a firewall rejects the port.',
+    'Wait while it boots. If this persists, the machine does not run Talos (look at its console and its boot medium), or a firewall rejects the port.',
   filtered: 'Check that it is powered on, has this address, and that no firewall blocks TCP port 50000.',
   'no-host':
     'Check that it is on, its cable and VLAN, and the address; `ichor discover` lists the addresses that answer.',

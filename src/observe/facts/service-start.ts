@@ -1,7 +1,7 @@
-/** Since when a service runs, by the node's own clock. */
+/** A service's start time, by the node's clock. */
 import type { ServiceInfo } from '../../talos-api/port.ts';
 
-/** Changes of its health are events of a running service, too: the first one of this run counts. Undefined when it does not run. */
+/** Uses the first of the latest Running events, since health changes also emit them. Undefined if the service is not running. */
 export function startOf({ state, events }: ServiceInfo): number | undefined {
   if (state !== 'Running') return undefined;
   const before = events.findLastIndex((event) => event.state !== 'Running');

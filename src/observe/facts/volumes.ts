@@ -27,7 +27,7 @@ export async function readVolumes(session: TalosNodeSession, options: CallOption
     diskSizes: new Map(disks.map(({ devPath, sizeBytes }) => [devPath, sizeBytes])),
     mountedAt: new Map(mounts.map(({ volume, target }) => [volume, target])),
   };
-  // Directories, overlays and links of Talos' own are named by their path.
+  // Skip Talos' internal directories, overlays and links, whose ids are paths.
   const declared = statuses.filter(({ id }) => !id.startsWith('/')).map((status) => volumeOf(status, table));
   const known = new Set(declared.map(({ id }) => id));
   return [...declared, ...partitions.flatMap((partition) => leftOver(partition, known, table))];
@@ -38,7 +38,7 @@ interface Table extends PartitionTable {
 }
 
 function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
-  // Of a volume that failed Talos may not say where it is, and its partition is there all the same.
+  // Talos may omit a failed volume's location although its partition exists.
   const own = table.partitions.find(({ partitionLabel }) => partitionLabel === status.id);
   const location = status.location || own?.devPath || undefined;
   const isWholeDisk = status.type === 'disk' || table.diskSizes.has(location ?? '');
@@ -89,7 +89,7 @@ function roomOf(
   };
 }
 
-/** A partition that has the name of a volume of which the volume manager knows nothing: its document is gone, its data is not. */
+/** Reports a partition whose volume is no longer declared. Its data is still there. */
 function leftOver(partition: DiscoveredVolume, known: ReadonlySet<string>, table: Table): readonly ObservedVolume[] {
   const { partitionLabel: label, content, sizeBytes } = partition;
   if (!/^[urs]-/.test(label) || known.has(label)) return [];

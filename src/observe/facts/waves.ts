@@ -1,9 +1,9 @@
-/** The groups in which the file wants nodes to be taken away, one group after the other, and when each may be. */
+/** Waves are the groups of nodes that are disrupted one after another, each within its maintenance windows. */
 import type { Cluster, MaintenanceWindow, Wave } from '../../spec/model.ts';
 
 type Limited = Pick<Cluster, 'limits'>;
 
-/** Position of the node's group; nodes in none come last. */
+/** The index of the node's wave. Nodes without a wave come last. */
 export function waveOf({ limits: { waves = [] } }: Limited, node: string): number {
   const index = waves.findIndex(({ nodes }) => nodes.includes(node));
   return index < 0 ? waves.length : index;

@@ -19,18 +19,18 @@ import { kubernetesNodeOf } from '../facts/kubernetes.ts';
 export interface Binding {
   readonly spec: MachineSpec;
   readonly seen: NodeObservation;
-  /** What the cluster has under its name, or else at its address. What belongs to another node is left out. */
+  /** The etcd member and the Node found by this node's name, or else by its address, unless they belong to another node. */
   readonly member: EtcdMember | undefined;
   readonly registered: KubernetesNodeObservation | undefined;
-  /** The machine waits in maintenance, and that Node was another machine's. */
+  /** True if the machine is in maintenance mode, and the `registered` Node belonged to another machine. */
   readonly replaces: boolean;
-  /** The machine behind that Node answers as another node now. */
+  /** True if the `registered` Node's machine now answers as another node. */
   readonly isReused: boolean;
-  /** The machine that still runs in its place, where the one of the file does not. */
+  /** Another machine that still runs as this node, while the machine in the file does not. */
   readonly rival: Rival | undefined;
-  /** Its VM on Proxmox, and whether Ichor may change that. */
+  /** The node's Proxmox VM, and whether Ichor may change it. */
   readonly vm: VmStanding;
-  /** No step is aimed at it. */
+  /** While there is a conflict, no step targets the node. */
   readonly conflict: Conflict | undefined;
 }
 
@@ -59,7 +59,7 @@ export function bind(evidence: Evidence): Binding {
   const member = isMember && !isOfOtherNode(listed.hostname, evidence) ? listed : undefined;
   const registered = known !== undefined && !isOfOtherNode(known.name, evidence) ? known : undefined;
   const isSecure = seen.reached.kind === 'secure';
-  // A new machine must not get the address of any node that runs, also of one that is yet to move.
+  // A new machine must not get the address of a running node, even one that is about to move.
   const rival = isSecure
     ? undefined
     : findRival(evidence, seen.reached.kind === 'maintenance' ? known : registered, member);
@@ -101,12 +101,12 @@ function isOfOtherNode(name: string, { spec, seen, specs, observation }: Evidenc
   return observation.nodes.some((other) => other !== seen && hostnameOf(other) === name);
 }
 
-/** Of a machine that runs its config. */
+/** The machine's hostname, or undefined unless it runs its config. */
 export function hostnameOf({ reached, facts }: NodeObservation): string | undefined {
   return reached.kind === 'secure' ? valueOf(facts.identity)?.hostname : undefined;
 }
 
-/** By its own answer, or by a Node that is Ready where it gave none. */
+/** Finds a machine that still runs as this node: one that answers, or else one whose Node is Ready. */
 function findRival(
   { spec, seen, observation }: Evidence,
   registered: KubernetesNodeObservation | undefined,
@@ -126,14 +126,14 @@ function findRival(
   return { name: node.name, address: node.internalIps[0] ?? '?' };
 }
 
-/** New hardware is in the file already, or a MAC or an address is mistyped. */
+/** True if the Node runs on another machine: the file already names new hardware, or has a mistyped MAC or address. */
 function isElsewhere(seen: NodeObservation, node: KubernetesNodeObservation): boolean {
   const { reached } = seen;
   if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || isOfOtherMachine(seen, node);
   return reached.tried.length > 0 && !reached.tried.some((address) => node.internalIps.includes(address));
 }
 
-/** For a command about the node: that machine would stay up, with the cluster's keys. */
+/** The refusal for a command on this node. The other machine would stay up with the cluster's keys. */
 export function rivalWords(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
   return {
     message: `${name} still runs at ${address}, on a machine that is not the ${node} of the file`,
@@ -141,30 +141,33 @@ export function rivalWords(node: string, { name, address }: Rival): Omit<Conflic
   };
 }
 
-/** Both machines would have the same name, or the same address. */
+/** Reports a conflict if the new and the old machine would share a name or an address. */
 function takenPlace({ spec: { name }, seen }: Evidence, rival: Rival, member?: EtcdMember): Conflict | undefined {
   if (seen.reached.kind !== 'maintenance') return undefined;
   if (member?.hostname === rival.name && rival.name !== name)
     return {
       rule: 'address-of-a-member',
-      message: `${name} is to get the address of ${rival.name}, which is a member of etcd and still runs`,
+      message: `${name} would get the address of ${rival.name}, which is a member of etcd and still runs`,
       hint: `Give ${name} another address, or take ${rival.name} out first: \`ichor remove ${shellWord(rival.name)}\`.`,
     };
   return {
     rule: 'node-still-runs',
     message: `a new machine waits to become ${name}, and the old one still runs ${rival.name === name ? 'under that name' : `at its address, as ${rival.name}`}`,
-    hint: 'Switch the old machine off (`ichor shutdown` can, while the file describes that one), and never on again with its disk. Kubernetes notices it after 40 seconds; then run this again.',
+    hint: 'Switch the old machine off (`ichor shutdown` works while the file still describes it), and never boot it from its disk again. Kubernetes notices it after 40 seconds; then run this again.',
   };
 }
 
-/** As when two names were swapped in the file: a drain would empty the wrong machine. Hostnames show it also while Kubernetes is down. */
+/**
+ * Detects a name that belongs to another machine, as after swapping two names in the file. A drain would then empty the wrong machine.
+ * Hostnames reveal this even while Kubernetes is down.
+ */
 function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conflict | undefined {
   const own = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const runsAs = own?.name ?? hostnameOf(seen);
   if (runsAs === undefined || runsAs === name || !('address' in seen.reached)) return undefined;
   const other = own && valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
   const isGone = other?.ready === false;
-  // Its own Node of before.
+  // The other Node is this machine's own, from before a rename.
   if (isGone && own !== undefined && areOfOneMachine(own, other)) return undefined;
   const isTaken = other !== undefined || observation.nodes.some((one) => one !== seen && hostnameOf(one) === name);
   // Only Kubernetes knows of a machine that is off.
@@ -175,17 +178,17 @@ function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conf
     message: `the file calls the machine at ${seen.reached.address} ${name}, and in the cluster it is ${runsAs}; ${name} ${isTaken ? 'is' : 'may be'} another machine there`,
     hint: isGone
       ? `If that machine is gone for good, write ${runsAs} into the file again, run \`ichor remove ${shellWord(name)}\`, and rename afterwards.`
-      : 'Put the names back, or rename step by step: write a free name for one of the two, `ichor apply --confirm rename:NAME`, then the name that it is to have.',
+      : 'Put the names back, or rename step by step: write a free name for one of the two, `ichor apply --confirm rename:NAME`, then its final name.',
   };
 }
 
-/** Every rule for etcd and for disruptions would judge it by the wrong role. */
+/** A changed role is a conflict, since the etcd and disruption rules would use the wrong role. */
 function changedRole({ name, role }: MachineSpec, { facts }: NodeObservation): Conflict | undefined {
   const type = valueOf(facts.config)?.differences.find(
     (one) => one.document === 'v1alpha1' && one.path === 'machine.type',
   );
   if (type?.from === undefined) return undefined;
-  // `init` and `join` are older words for the two.
+  // `init` and `join` are the old names for `controlplane` and `worker`.
   const runs = /controlplane|init/.test(type.from) ? 'controlplane' : 'worker';
   if (runs === role) return undefined;
   return {

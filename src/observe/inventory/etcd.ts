@@ -10,17 +10,17 @@ import {
 } from '../facts/observation.ts';
 
 export interface EtcdInventory {
-  /** How many voters it has, those that do not answer included. */
+  /** The number of voters, including unreachable ones. */
   readonly size: number;
   /** The observed nodes that vote. */
   readonly voters: readonly { readonly node: string; readonly healthy: boolean }[];
   /** Voters of a working etcd that were not seen to run. */
   readonly missing: readonly EtcdMember[];
-  /** The evidence that there is an etcd which no recovery of the observed nodes would replace; undefined when there is none. */
+  /** Evidence of a live etcd that a recovery of the observed nodes would not replace, if any. */
   readonly lives: string | undefined;
-  /** As `lives`; also data without a majority counts. */
+  /** Like `lives`, but etcd data without quorum also counts. */
   readonly exists: string | undefined;
-  /** The size of the etcd that this node is a member of, with and without learners; 0 where it is none. */
+  /** The size of this node's etcd cluster, with learners (`votersWith`: without). 0 if the node is not a member. */
   membersWith(node: string): number;
   votersWith(node: string): number;
 }
@@ -57,7 +57,7 @@ function livesElsewhere({ kubernetes, others = [] }: Observation): string | unde
   return `${holder.hostname ?? 'a machine'} at ${holder.address}, which the file does not describe, ${state}`;
 }
 
-/** Of the lists of all members that answered, each member once. */
+/** The union of the member lists of all members that answered. */
 export function listedMembers({ nodes, others = [] }: Pick<Observation, 'nodes' | 'others'>): readonly EtcdMember[] {
   const answers: readonly (EtcdObservation | undefined)[] = [
     ...nodes.map(({ facts }) => valueOf(facts.etcd)),
@@ -67,7 +67,7 @@ export function listedMembers({ nodes, others = [] }: Pick<Observation, 'nodes' 
   return [...new Map(lists.map((member) => [member.id, member])).values()];
 }
 
-/** The machine on which a member runs, where no observed node is that member. */
+/** Finds a member's machine among those that are not in the cluster file. */
 export function runningMachineOf({ id, hostname }: EtcdMember, { others = [] }: Observation): OtherMachine | undefined {
   const machine = others.find(
     ({ memberId, etcd }) => memberId === id || (etcd?.kind === 'member' && etcd.self.id === id),
@@ -77,14 +77,14 @@ export function runningMachineOf({ id, hostname }: EtcdMember, { others = [] }: 
 
 /** One of several etcd clusters that have the same secrets: there was more than one bootstrap. */
 export interface SeparateEtcd {
-  /** Its control planes, by their names in the file. */
+  /** The control planes, by their names in the cluster file. */
   readonly nodes: readonly string[];
   readonly isBehindEndpoint: boolean;
-  /** Absent where no API server over it answers. */
+  /** Absent if no API server of this etcd answers. */
   readonly kubernetes?: { readonly bornAt: number; readonly nodes: readonly string[] };
 }
 
-/** Empty where there is one etcd, or none. */
+/** Empty unless there are several etcd clusters. */
 export function separateEtcds({ nodes, served = [] }: Observation): readonly SeparateEtcd[] {
   const clusters = etcdClusters(nodes).map((own) => own.map(({ node }) => node));
   if (clusters.length < 2) return [];

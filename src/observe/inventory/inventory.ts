@@ -1,6 +1,6 @@
 /**
- * The machines of a cluster: one pure function joins what the file, Talos, etcd, Kubernetes and a hypervisor say. "Which Node is it", "which
- * member" and "does the old machine still run" are answered here, and a step gets its target here.
+ * The inventory joins the cluster file with data from Talos, etcd, Kubernetes and the hypervisor, in one pure function. It matches each node
+ * to its Node and etcd member, detects old machines that still run, and gives steps their targets.
  */
 import { IchorError } from '../../base/errors.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -15,26 +15,26 @@ import { bind, rivalWords, type Binding } from './binding.ts';
 import { etcdOf, type EtcdInventory } from './etcd.ts';
 import { unlistedMachines, type UnlistedMachine } from './unlisted.ts';
 
-/** A machine that answers with its config, and is the one that is meant. */
+/** A binding whose machine is the right one, and answers with its config. */
 export type Target = Binding & { readonly seen: NodeObservation & { readonly reached: { readonly kind: 'secure' } } };
 
 export interface Inventory {
-  /** One for each node of the file, then for each other machine that was observed like one. */
+  /** One binding per node in the cluster file, then one per admitted machine. */
   readonly bindings: readonly Binding[];
-  /** Members and Nodes that no node of the file is. */
+  /** etcd members and Nodes that match no node in the cluster file. */
   readonly unlisted: readonly UnlistedMachine[];
   /** Names or addresses of the machines that run in this cluster, and that the file does not describe. */
   readonly runningUnlisted: readonly string[];
   readonly etcd: EtcdInventory;
   /** The Nodes of all these machines. */
   readonly registered: readonly KubernetesNodeObservation[];
-  /** In any state. Refuses a conflict, and a node that still runs on another machine than the file describes. */
+  /** Returns the node's binding, reachable or not. Throws on a conflict, or if the node still runs on a machine other than the file's. */
   binding(name: string): Binding;
-  /** As `binding`; also refuses a machine that does not answer with its config. */
+  /** Like `binding`, but also throws if the machine does not answer with its config. */
   target(name: string): Target;
 }
 
-/** `admitted`: machines that the file lacks, and that the observation has. */
+/** `admitted` lists observed machines that are not in the cluster file. */
 export function identify(
   cluster: Pick<Cluster, 'nodes'>,
   observation: Observation,
@@ -82,6 +82,6 @@ function requireAnswer(binding: Binding): Target {
     });
   const why = 'why' in reached ? `: ${reached.why}` : '';
   throw new IchorError('unreachable', `${node} does not answer with its config${why}`, {
-    hint: 'This run changed nothing. An earlier one may have switched it off: `ichor status` shows what can be seen of it.',
+    hint: 'This run changed nothing. An earlier one may have switched the node off: `ichor status` shows its state.',
   });
 }

@@ -1,4 +1,4 @@
-/** Whether a Node is of a machine, told by the UUID that its kubelet has reported. */
+/** Matches a Node to a machine by the UUID that its kubelet reports. */
 import { whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import { valueOf, type KubernetesNodeObservation, type NodeObservation } from '../facts/observation.ts';
 
@@ -13,7 +13,7 @@ export function isOfOtherMachine(
   );
 }
 
-/** False also where that is not known. */
+/** False if the UUID is unknown or not unique. */
 export function isOfMachine({ facts }: NodeObservation, { systemUuid }: KubernetesNodeObservation): boolean {
   const uuid = valueOf(facts.identity)?.uuid?.toLowerCase();
   return uuid !== undefined && whyUuidIsShared(uuid) === undefined && isSameUuid(uuid, systemUuid);
@@ -23,7 +23,7 @@ export function isSameUuid(uuid: string, other: string | undefined): boolean {
   return uuid === other || withOtherByteOrder(uuid) === other;
 }
 
-/** SMBIOS before 2.6 does not say in which order the first three parts stand, and readers differ. */
+/** SMBIOS before 2.6 leaves the byte order of the first three fields undefined, and readers differ. */
 function withOtherByteOrder(uuid: string): string {
   const swapped = (part: string): string => (part.match(/../g) ?? []).toReversed().join('');
   return uuid

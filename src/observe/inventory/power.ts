@@ -1,4 +1,4 @@
-/** What a BMC, a plug or a hypervisor adds to the inventory: whether a node's machine is on, and whether that device controls this machine at all. */
+/** Power evidence from a BMC, plug or hypervisor: whether a node's machine is on, and whether the device controls the right machine. */
 import { IchorError } from '../../base/errors.ts';
 import { whyMacIsShared, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import {
@@ -29,7 +29,7 @@ export function methodsOf(seen: NodeObservation | undefined): readonly MethodRep
   return (seen && valueOf(seen.facts.power)?.methods) ?? [];
 }
 
-/** What its devices say. Only `whyMiswired` tells whether they speak of this machine. */
+/** The power state that the node's devices report. Use `whyMiswired` to check that they control this machine. */
 export function reportedPower(seen: NodeObservation | undefined): PowerState {
   return powerStateOf({ methods: methodsOf(seen) }).state;
 }
@@ -54,7 +54,7 @@ export function refuseMiswired(evidence: PowerEvidence, methods: readonly Method
     throw new IchorError('identity-mismatch', wrong.message, { hint: `Nothing was switched. ${wrong.hint}` });
 }
 
-/** The only evidence that a plug or a PiKVM can give. */
+/** Detects a device that reports "off" for a node that answers. For a plug or PiKVM, nothing else can reveal miswiring. */
 export function whyContradicted(seen: NodeObservation): Miswiring | undefined {
   const { state, by } = powerStateOf({ methods: methodsOf(seen) });
   if (state !== 'off' || by === undefined || !isAnswering(seen)) return undefined;
@@ -69,18 +69,18 @@ export function isAnswering({ reached }: NodeObservation): boolean {
 }
 
 /**
- * A control plane whose Talos API hangs may still vote. It does, or another silent one does, when etcd works with fewer answering members
- * than a majority.
+ * A control plane whose Talos API hangs may still vote. If etcd works with fewer reachable members than its quorum, some unreachable member
+ * must be voting.
  */
 export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation): string | undefined {
   if (seen.reached.kind !== 'unreachable' || reportedPower(seen) === 'off') return undefined;
   const { size, voters } = etcdOf(observation);
   const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, Math.floor(size / 2) + 1];
   if (healthy === 0 || healthy >= needed) return undefined;
-  return `etcd works, and only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still carry its majority`;
+  return `etcd works, and only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
 }
 
-/** The strongest evidence decides: the machine's own word, then the file, then the Node that it has left in Kubernetes. */
+/** The strongest evidence decides: the machine's own report, then the cluster file, then its Node in Kubernetes. */
 function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: ControlledMachine): string | undefined {
   const uuid = distinct(machine.uuid, whyUuidIsShared);
   const macs = (machine.macs ?? []).filter((mac) => whyMacIsShared(mac) === undefined);
@@ -108,7 +108,7 @@ function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: C
   return owner?.ready === true ? `that of the Node ${owner.name}` : undefined;
 }
 
-/** What many machines have in common is no evidence. */
+/** Drops a value that many machines share, since it identifies none. */
 function distinct(value: string | undefined, whyShared: (value: string) => string | undefined): string | undefined {
   return value !== undefined && whyShared(value) === undefined ? value : undefined;
 }

@@ -1,4 +1,4 @@
-/** An observation as files and JSON output have it: with the keys by which version 1 tells of machines outside the file. */
+/** The observation format for files and JSON output. It keeps the version 1 keys for machines outside the cluster file. */
 import { optional } from '../../base/record.ts';
 import type { EtcdObservation, NodeObservation, Observation, OtherMachine } from '../facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from './etcd.ts';
@@ -29,7 +29,7 @@ export function published(observation: Observation): PublishedObservation {
   };
 }
 
-/** Earlier releases wrote only those keys, and no addresses with most of them. */
+/** Earlier releases wrote only the version 1 keys, mostly without addresses. */
 export function fromPublished(stored: PublishedObservation): Observation {
   const { etcdElsewhere = [], runningMembers = [], separateEtcds: clusters = [], ...observation } = stored;
   const address = 'an unknown address';

@@ -17,7 +17,7 @@ export interface UnlistedMachine {
   readonly member: EtcdMember | undefined;
   readonly registered: KubernetesNodeObservation | undefined;
   readonly isRunning: boolean;
-  /** Absent where a node of the file answers there. */
+  /** Absent if a node in the cluster file now answers at this address. */
   readonly address: string | undefined;
 }
 
@@ -37,7 +37,7 @@ export function unlistedMachines(cluster: Nodes, observation: Observation): read
   return [...names].flatMap((name) => machineNamed(name, cluster, observation) ?? []);
 }
 
-/** By the name that etcd or Kubernetes has for it. */
+/** Finds a machine by its name in etcd or Kubernetes. */
 export function machineNamed(name: string, cluster: Nodes, observation: Observation): UnlistedMachine | undefined {
   const member = listedMembers(observation).find(({ hostname }) => hostname === name);
   const registered = valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
@@ -54,7 +54,7 @@ export function machineNamed(name: string, cluster: Nodes, observation: Observat
   };
 }
 
-/** How a run finds it. The nodes of one cluster are all containers, or none is. */
+/** A spec with which a run can reach the machine. Either all of a cluster's nodes are containers, or none. */
 export function specOfUnlisted({ name, member, address }: UnlistedMachine, { nodes }: Nodes): MachineSpec {
   return {
     name,
@@ -70,7 +70,7 @@ function answeringAt(observation: Observation, { name }: MachineSpec): string | 
   return reached?.kind === 'secure' ? reached.address : undefined;
 }
 
-/** By name, or by address: hostnames may differ from those in the file. */
+/** Matches by name or by address, since hostnames may differ from the names in the file. */
 function namedIn(
   { nodes }: Nodes,
   observation: Observation,
@@ -81,7 +81,7 @@ function namedIn(
   return (name, addresses) => names.has(name) || addresses.some((address) => places.has(address));
 }
 
-/** Another machine has its address now, and a Node of its own. */
+/** True if another machine, with its own Node, has taken over this Node's address. */
 function isReplaced(node: KubernetesNodeObservation, { nodes }: Nodes, observation: Observation): boolean {
   if (node.ready || nodes.some(({ name }) => name === node.name)) return false;
   return observation.nodes.some(({ reached, facts }) => {

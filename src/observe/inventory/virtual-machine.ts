@@ -1,14 +1,14 @@
-/** Proxmox' evidence about a node: whether the VM with its number is its machine, and whether Ichor may change that VM. */
+/** Decides whether the Proxmox VM with a node's VMID is that node's machine, and whether Ichor may change it. */
 import { IchorError } from '../../base/errors.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 
 export type VmStanding =
-  /** `none`: the file gives Ichor no VM to manage. `absent`: no VM has its number. */
+  /** `none`: the file gives Ichor no VM to manage. `absent`: no VM has the node's VMID. */
   | { readonly kind: 'none' | 'absent' }
   | { readonly kind: 'unread'; readonly why: string }
-  /** `managed`: it has Ichor's mark and nothing speaks against it. `adoptable`: it lacks the mark, and has the node's UUID or MAC. */
+  /** `managed`: the VM has Ichor's mark, and no evidence contradicts it. `adoptable`: it lacks the mark, but has the node's UUID or MAC. */
   | { readonly kind: 'managed' | 'adoptable'; readonly machine: FoundMachine }
   /** `why` completes "VM 301 …". */
   | { readonly kind: 'other'; readonly machine: FoundMachine; readonly why: string };
@@ -46,7 +46,7 @@ function whyOther(
     : `has neither the UUID nor the MAC address of ${name}`;
 }
 
-/** The VM that a step may stop or delete; undefined when no VM has the node's number. Refuses every other case. */
+/** The VM that a step may stop or delete, or undefined if no VM has the node's VMID. Throws in every other case. */
 export function managedVm({
   spec,
   vm,

@@ -1,6 +1,6 @@
 /**
- * Adds the missing parts of some fragments to a running config, and nothing else: an existing value stays, even if it differs, and no entry
- * of a list comes twice. Talos' own merge would append every list again.
+ * Adds only the missing parts of config fragments to a running config. Existing values stay even if they differ, and list entries are not
+ * duplicated, as they would be by Talos' own merge.
  */
 import { isCollection, isScalar, isSeq, type Document } from 'yaml';
 import { newDocument, readDocuments, writeDocuments, type NamedDocument } from './documents.ts';
@@ -8,11 +8,11 @@ import { documentName } from '../../talos/config-values.ts';
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
 import { canonicalJson } from './digest.ts';
 
-/** `wanted` is the rendered config: where it has a part, that part is added, with all changes by the person's patches. */
+/** Missing parts are copied from `wanted`, the rendered config, if it has them, so that they include the user's patches. */
 export function withAdditions(running: string, wanted: string, fragments: readonly Fields[]): string {
   if (fragments.length === 0) return running;
   const documents: NamedDocument[] = [...readDocuments(running)];
-  // Parsing is most of the work, and mostly nothing is missing.
+  // Parse lazily: parsing is expensive, and usually nothing is missing.
   let goals: readonly NamedDocument[] | undefined;
   const goalOf = (name: string): unknown => {
     goals ??= readDocuments(wanted);
@@ -26,7 +26,7 @@ export function withAdditions(running: string, wanted: string, fragments: readon
       documents.push(newDocument(goalOf(name) ?? fragment));
       isChanged = true;
     } else if (fragment['name'] === undefined) {
-      // A document with its own name already exists as a whole.
+      // Only unnamed documents are filled in; an existing named one counts as complete.
       isChanged = fill({ document: present.document, path: [] }, fragment, () => goalOf(name)) || isChanged;
     }
   }
@@ -38,7 +38,7 @@ interface DocumentPath {
   readonly path: readonly string[];
 }
 
-/** Reads the value at the place in the rendered config. */
+/** Reads the rendered config's value at the current path. */
 type Goal = () => unknown;
 
 function fill({ document, path }: DocumentPath, fragment: Fields, goal: Goal): boolean {

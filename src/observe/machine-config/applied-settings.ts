@@ -1,32 +1,29 @@
 /**
- * Records which settings the cluster file had for each node when it was last applied. A setting that was taken out of the file since can then be
- * told from one that somebody has made on the node. Only keyed digests are kept: nobody can read a config from them.
+ * Records which settings the cluster file had for each node at the last apply. This distinguishes a setting removed from the file from one
+ * added on the node. Only keyed digests are stored, so the record reveals no config.
  */
 import type { Digest } from './digest.ts';
 
-/** Digests of places, by node. */
+/** Digests of setting paths, keyed by node. */
 export type AppliedSettings = ReadonlyMap<string, ReadonlySet<string>>;
 
 export interface AppliedRecord {
   /** The settings of the file. */
   readonly applied: AppliedSettings;
-  /**
-   * What else the node had when the file was first applied to it: another tool, or a person, had made that before. What is on the node and in
-   * neither list was made there since.
-   */
+  /** Other settings that the node had at the first apply, from another tool or a person. A setting in neither list was added on the node later. */
   readonly found: AppliedSettings;
 }
 
 /** Digits kept of a digest: enough to tell hundreds of settings apart, and few enough for a thousand nodes in one object. */
 export const MARK_DIGITS = 8;
-/** No node can have such names. */
+/** The underscore prefix keeps these keys apart from node names. */
 const KEYS = { applied: { all: '_all', node: '' }, found: { all: '_found', node: '_found.' } } as const;
 
 export function markOf(digest: Digest, place: string): string {
   return digest(place).slice(0, MARK_DIGITS);
 }
 
-/** As data of a ConfigMap. */
+/** Serialises the record as ConfigMap data. */
 export function writeApplied({ applied, found }: AppliedRecord): Readonly<Record<string, string>> {
   return { ...written(applied, KEYS.applied), ...(found.size === 0 ? {} : written(found, KEYS.found)) };
 }
@@ -41,9 +38,9 @@ export function readApplied(data: Readonly<Record<string, string>>): AppliedReco
 }
 
 interface Keys {
-  /** Of what all nodes have: it is written once. */
+  /** The key for settings that all nodes share, which are stored once. */
   readonly all: string;
-  /** Before a node's name. */
+  /** The key prefix before a node's name. */
   readonly node: string;
 }
 

@@ -1,4 +1,4 @@
-/** A machine config as its documents by name, and one text for all configs that mean the same. */
+/** Parses a machine config into named documents, and gives equivalent configs one canonical text. */
 import { parseAllDocuments } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
@@ -8,7 +8,7 @@ import { canonicalJson } from './digest.ts';
 
 export type Documents = ReadonlyMap<string, unknown>;
 
-/** Equal texts for configs that mean the same: for digests. */
+/** The canonical text of a config, for digests. */
 export function canonicalConfig(config: string, except?: Exception): string {
   const documents = parseConfig(config);
   const texts = [...(except === undefined ? documents : settled(documents, except))]
@@ -26,13 +26,13 @@ function canonicalDocument(document: unknown): string {
   return text;
 }
 
-/** Where a wanted config holds one of the values, the running one may hold any other. */
+/** Ephemeral values in the wanted config match any value in the running one. */
 export interface Exception {
   readonly wanted: string;
   readonly ephemeral: readonly string[];
 }
 
-/** The running documents with the wanted value at each place where any will do. */
+/** The running documents, with each ephemeral value replaced by the wanted one. */
 export function settled(running: Documents, { wanted, ephemeral }: Exception): Documents {
   // A value of a few letters would be found everywhere.
   const values = ephemeral.filter((value) => value.length >= SHORTEST_EPHEMERAL);
@@ -54,7 +54,7 @@ function settledValue(running: unknown, wanted: unknown, values: readonly string
   );
 }
 
-/** Whether the running text has another value, and not an empty one, where the wanted text has this one: `TS_AUTHKEY=…`. */
+/** True if the texts are equal except that `running` has any non-empty text in place of `value`, as in `TS_AUTHKEY=…`. */
 function differsOnlyIn(value: string, running: string, wanted: string): boolean {
   const parts = wanted.split(value);
   if (parts.length < 2) return false;
@@ -67,7 +67,7 @@ function differsOnlyIn(value: string, running: string, wanted: string): boolean 
   return rest === '';
 }
 
-/** At least one character before it; the last part ends the text. */
+/** Finds `part` after at least one character. The last part must end the text. */
 function nextPart(text: string, part: string, isLast: boolean): number {
   if (!isLast) return text.indexOf(part, 1);
   const at = text.length - part.length;
@@ -83,7 +83,7 @@ export function parseConfig(config: string): Documents {
   return result;
 }
 
-/** The text is a config full of secrets: only where, never what. */
+/** Reports only the error's position, since the config contains secrets. */
 function notYaml(config: string): IchorError {
   const [problem] = parseAllDocuments(config).flatMap(({ errors }) => errors);
   const where = problem === undefined ? '' : ` (line ${problem.linePos?.[0].line ?? '?'}: ${problem.code})`;

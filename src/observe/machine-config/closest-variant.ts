@@ -1,11 +1,11 @@
 /**
- * Chooses the form of its wanted config with which a node is compared: the one that it came up with, or the one with the parts that
- * features held back at first.
+ * Chooses the variant of the wanted config to compare a node with: the initial one, or the one that includes the parts that features held
+ * back.
  */
 import { diffConfigs } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
-/** The form with fewer differences is meant: else every part that a gate has released would count as a difference. */
+/** Picks the variant with fewer differences. Otherwise every part that a gate has released would count as a difference. */
 export function nearerForm(running: string, wanted: WantedConfig): WantedConfig {
   const { config, released, ephemeral = [] } = wanted;
   if (released === undefined || running === config) return wanted;
@@ -13,7 +13,7 @@ export function nearerForm(running: string, wanted: WantedConfig): WantedConfig 
   return distanceTo(released) < distanceTo(config) ? { ...wanted, config: released } : wanted;
 }
 
-/** What a node is wanted to run that has all that its held-back parts need. Undefined where nothing is held back. */
+/** The wanted config including its held-back parts, for a node that meets their prerequisites. Undefined if nothing is held back. */
 export function wholeForm(wanted: WantedConfig): WantedConfig | undefined {
   const { released, gates = [], older } = wanted;
   if (released === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * A running config and a wanted one, walked side by side down to the single setting: a value, or an entry of a list. The same walk lists what
- * differs and makes the config that has some of it, so that nothing is ever sent but what was listed.
+ * Diffs a running config against a wanted one, down to single values and list entries. The same traversal lists the differences and applies
+ * the chosen ones, so nothing unlisted is ever sent.
  */
 import { fieldsOf, isRecord } from '../../base/record.ts';
 import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
@@ -11,7 +11,7 @@ import { parseConfig, settled, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
 import { mayShow, SECRET } from './redact.ts';
 
-/** One leaf that differs. Values of places that may hold a secret are replaced by `(secret)`. */
+/** One differing setting. Values that may be secret are replaced by `(secret)`. */
 export interface ConfigDifference {
   /** `v1alpha1` for the legacy document, else `Kind` or `Kind/name`. */
   readonly document: string;
@@ -19,41 +19,38 @@ export interface ConfigDifference {
   readonly change: 'added' | 'removed' | 'changed';
   readonly from?: string;
   readonly to?: string;
-  /** With either, the same runs. */
+  /** The difference has no effect on the running node. */
   readonly isInert?: true;
   /** The setting is newer than Ichor's tables, so its values are never shown. */
   readonly isUnknown?: true;
   /** An unknown setting waits until the node runs the Talos version of the file. */
   readonly awaitsUpgrade?: true;
-  /** The way in which the change takes effect on the node; absent where it was not asked for. */
+  /** How the change takes effect on the node. Absent if not computed. */
   readonly effect?: ChangeEffect;
-  /** Keyed digest that names the setting, also when the rest of the config changes. */
+  /** A keyed digest that identifies the setting, even if the rest of the config changes. */
   readonly place?: string;
-  /** Of a setting that the file does not have, in a config that is compared rewritten: its places as the node has it. */
+  /** The digests of the setting's paths in the node's older config format. Set for removals in a config that was rewritten for comparison. */
   readonly formerPlaces?: readonly string[];
-  /** Of a setting that the file does not have: it had it when it was last applied, or the person has asked for it (`--prune`). */
+  /** True if the setting may be removed: the file had it at the last apply, or the user passed `--prune`. */
   readonly mayGo?: boolean;
-  /** The file says nothing of it: it wants Talos' own default there. */
+  /** The cluster file does not mention the setting; the wanted value is Talos' default. */
   readonly isDefault?: true;
   /** The file does not ask for the change, and the node was like that when the file was first applied to it. */
   readonly wasFound?: true;
-  /** The file does not ask for the change, and the record of what it had cannot be read now. */
+  /** The file does not ask for the change, and the record of its earlier settings is unreadable. */
   readonly isUndecided?: true;
 }
 
 export interface SettingDifference extends Omit<ConfigDifference, 'place'> {
-  /**
-   * Names the setting, also when the rest of the config changes: entries of lists count by their name, not by their position. It may hold a secret:
-   * only its digest may be kept.
-   */
+  /** A stable id for the setting, with list entries identified by name instead of position. It may contain a secret, so store only its digest. */
   readonly place: string;
 }
 
 export interface SettingChoice {
-  /** Of the differences, those that the result has as wanted. */
+  /** Selects the differences to apply. */
   readonly takes: (difference: SettingDifference) => boolean;
   readonly ephemeral?: readonly string[];
-  /** The version of the node, in whose words changed documents are written. */
+  /** The node's Talos version, whose format is used for changed documents. */
   readonly talos: string;
 }
 
@@ -71,7 +68,7 @@ export function settingDifferences(
   return differences;
 }
 
-/** The same for showing: without the places, which may hold secrets. */
+/** Like `settingDifferences`, for display: omits `place`, which may contain secrets. */
 export function diffConfigs(
   running: string,
   wanted: string,
@@ -83,7 +80,7 @@ export function diffConfigs(
   });
 }
 
-/** The running config with some settings of the wanted one. Documents without a change keep their very text. */
+/** Applies the chosen settings of the wanted config to the running one. Unchanged documents keep their exact text. */
 export function withSettings(running: string, wanted: string, { takes, ephemeral = [], talos }: SettingChoice): string {
   const changed = walkConfigs({ running, wanted, ephemeral }, takes);
   if (changed.size === 0) return running;
@@ -113,7 +110,7 @@ function authorizersIn(names: Iterable<string>): readonly string[] {
   return [...names].filter((name) => name.startsWith(`${ORDERED}/`));
 }
 
-/** Authorizers that the wanted config does not have keep their places. */
+/** Sorts authorizers as in the wanted config. Any others keep their positions. */
 function inOrderOf(wanted: string, names: readonly string[]): readonly string[] {
   const order = authorizersIn(parseConfig(wanted).keys()).filter((name) => names.includes(name));
   const next = [...order];
@@ -130,7 +127,7 @@ function orderDifference(before: Documents, after: Documents): SettingDifference
   return { document: ORDERED, path: 'order', change: 'changed', from, to, place: placeOf(ORDERED, ['order']) };
 }
 
-/** Every place at which another config can lack something that this one has. */
+/** The ids of all documents, settings and list entries in a config. */
 export function placesIn(config: string): readonly string[] {
   return [...parseConfig(config)].flatMap(([document, value]) => [
     placeOf(document, []),
@@ -168,7 +165,7 @@ interface Configs {
   readonly ephemeral: readonly string[];
 }
 
-/** Documents that are another one with what was taken; undefined: it goes. */
+/** Returns the documents changed by the accepted differences. An undefined value means that the document is removed. */
 function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): ReadonlyMap<string, unknown> {
   const before = settled(parseConfig(running), { wanted, ephemeral });
   const after = parseConfig(wanted);
@@ -192,17 +189,17 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): Reado
 
 interface SettingPath {
   readonly document: string;
-  /** With list positions, for showing. */
+  /** The path with list indexes, for display. */
   readonly path: readonly string[];
-  /** Without them, for judging what may be shown. */
+  /** The path without list indexes, for deciding what to redact. */
   readonly keys: readonly string[];
-  /** With entries of lists by what tells them apart. */
+  /** The path with each list entry's identifying key. */
   readonly steps: readonly string[];
 }
 
 type Sides = readonly [running: unknown, wanted: unknown];
 
-/** The resulting value: the running value itself when nothing was taken. */
+/** Returns the resulting value, which is `running` itself if no difference was accepted. */
 function walk(place: SettingPath, [running, wanted]: Sides, take: Take): unknown {
   if (isSameValue(running, wanted)) return running;
   const isWhole = isEmptySetting(running) || isEmptySetting(wanted);
@@ -274,7 +271,7 @@ function walkList(
   return isChanged ? [...taken, ...left] : running;
 }
 
-/** By which Talos, or a person, tells entries of a list apart. */
+/** The key that identifies a list entry. */
 export function entryKey(entry: unknown): string {
   const [variable] = (typeof entry === 'string' && /^[A-Za-z_]\w*(?==)/.exec(entry)) || [];
   if (variable !== undefined) return `${variable}=`;
@@ -305,7 +302,7 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
   };
 }
 
-/** Maps and lists that appear or vanish as a whole are named, unless they are small and nothing in them may be a secret. */
+/** Formats a value for display. Maps and lists are summarised, unless they are simple and cannot contain a secret. */
 function shown(keys: readonly string[], value: unknown): string {
   if (keys.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
   if (Array.isArray(value))
@@ -317,7 +314,7 @@ function shown(keys: readonly string[], value: unknown): string {
   return mayShow(keys, text) ? text : SECRET;
 }
 
-/** Their contents may be secret. */
+/** Shows only the manifests' names, since their contents may be secret. */
 function manifestNames(value: unknown): string {
   const names = [value].flat().map((manifest) => (isRecord(manifest) ? String(manifest['name']) : '?'));
   return names.join(', ');
@@ -337,7 +334,7 @@ export function placeOf(document: string, steps: readonly string[]): string {
   return JSON.stringify([document, ...steps]);
 }
 
-/** The document and the steps of a place. */
+/** Splits a setting id into its document name and path segments. */
 export function stepsOf(place: string): readonly string[] {
   const steps: unknown = JSON.parse(place);
   return Array.isArray(steps) ? steps.map(String) : [];
@@ -347,7 +344,7 @@ function mayBeMap(value: unknown): boolean {
   return value === undefined || value === null || isRecord(value);
 }
 
-/** Of the paths of differences; the empty one is the whole document. */
+/** Whether `path` is at or below `whole`. An empty `whole` means the entire document. */
 export function isWithinPath(path: string, whole: string): boolean {
   return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }

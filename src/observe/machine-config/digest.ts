@@ -8,7 +8,7 @@ import { createHmac, createSecretKey } from 'node:crypto';
 export type Digest = (text: string) => string;
 
 export function createDigest(key: Uint8Array | string): Digest {
-  // Else the key is read in again for every digest.
+  // Import the key once, instead of for every digest.
   const secret = createSecretKey(Buffer.from(key));
   return (text) => createHmac('sha256', secret).update(text).digest('hex').slice(0, 32);
 }

@@ -1,4 +1,4 @@
-/** A machine config as its documents, for sending it back with a change: what is not changed keeps its very text. */
+/** Parses a machine config into editable documents. Unchanged values keep their exact text when written back. */
 import { Document, parseAllDocuments } from 'yaml';
 import { scalarsAsWritten } from '../../base/yaml-text.ts';
 import { documentName } from '../../talos/config-values.ts';
@@ -9,7 +9,7 @@ export interface NamedDocument {
   readonly document: Document;
 }
 
-/** Talos reads YAML 1.1, where `on` and `12:30` are no text: in what is added they are quoted. */
+/** Quotes added strings such as `on` and `12:30`, which Talos' YAML 1.1 would parse as other types. */
 const OPTIONS = { compat: 'yaml-1.1', customTags: scalarsAsWritten } as const;
 
 export function readDocuments(config: string): readonly NamedDocument[] {

@@ -1,4 +1,7 @@
-/** Whether a change of etcd's advertised subnets needs a reboot on one node: only where etcd would advertise an address that it does not listen on. */
+/**
+ * Decides whether a change of etcd's advertised subnets needs a reboot. It does only if etcd would advertise an address that it does not
+ * listen on.
+ */
 import { passes } from '../../spec/ip.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -18,7 +21,7 @@ export async function withEtcdEffects(
   const [before = [], after = []] = [running, wanted].map(
     (text) => effectiveConfig(configValues(text) ?? []).etcdSubnets,
   );
-  // A single address is a VIP, which goes from node to node.
+  // A /32 or /128 address is a VIP, which moves between nodes.
   const own = (await addresses()).filter((cidr) => !/\/(32|128)$/.test(cidr)).map((cidr) => cidr.replace(/\/\d+$/, ''));
   const advertised = own.filter((ip) => after.length === 0 || passes(ip, after));
   if (advertised.length === 0 || !advertised.every((ip) => before.length === 0 || passes(ip, before)))

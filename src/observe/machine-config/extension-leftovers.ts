@@ -1,6 +1,6 @@
 /**
- * What a running config still has of extensions that the spec no longer names: the document of a service, and modules that come with no other
- * image. Only what nothing else can be for; that of an extension which the catalogue does not know is the person's own.
+ * Finds config left over from extensions that the spec no longer names: their service documents, and kernel modules that only they provide.
+ * Config for an extension outside the catalogue is the user's, and is left alone.
  */
 import { isMap, isSeq, type Document } from 'yaml';
 import { EXTENSIONS } from '../../catalog/extensions/extensions.ts';
@@ -10,24 +10,24 @@ import { readDocuments, writeDocuments } from './documents.ts';
 export interface Leftover {
   /** `ExtensionServiceConfig/tailscale`, `kernel module zfs`. */
   readonly name: string;
-  /** Document and path of the difference that it makes. */
+  /** The document and path of the resulting config difference. */
   readonly document: string;
   readonly path: string;
-  /** Short names of those that use it: while one is in the image it must stay, or the next boot waits for it without end. */
+  /** Short names of the extensions that use this config. It must stay while one is in the image, or the next boot waits forever. */
   readonly extensions: readonly string[];
 }
 
 const MODULES = ['machine', 'kernel', 'modules'] as const;
 
 export function leftoversIn(running: string, wanted: string): readonly Leftover[] {
-  // Parsing is most of the work, and few nodes have any of it.
+  // Skip the expensive parsing: few nodes have such config.
   if (!/ExtensionServiceConfig|KernelModuleConfig|modules/.test(running)) return [];
   const present = partsIn(running);
   const kept = new Set(partsIn(wanted).map(({ name }) => name));
   return present.filter(({ name, extensions }) => !kept.has(name) && extensions.length > 0);
 }
 
-/** `names` are those of leftovers. */
+/** Removes the leftovers with these names. */
 export function withoutLeftovers(running: string, names: readonly string[]): string {
   const documents = readDocuments(running).filter(
     ({ name }) => !partsOfDocument(name).some((part) => names.includes(part.name)),

@@ -23,12 +23,12 @@ export function formerPlacesIn(running: string): FormerPlaces {
   };
 }
 
-/** Keys keep their names when they move, most often. Where none does, all settings that went into the document count. */
+/** Filters, unless nothing matches. Migrated keys usually keep their names; otherwise all settings that moved into the document count. */
 function narrowed<T>(all: readonly T[], fits: (one: T) => boolean): readonly T[] {
   return all.some(fits) ? all.filter(fits) : all;
 }
 
-/** Before the first list. */
+/** The last key before the first list entry. */
 function lastKey(steps: readonly string[]): string {
   const list = steps.findIndex((step) => step.startsWith('['));
   return steps.at(list < 0 ? -1 : list - 1) ?? '';

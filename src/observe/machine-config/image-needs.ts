@@ -6,13 +6,13 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import { withAdditions } from './add-missing.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
-/** The config as it is where it lacks nothing. */
+/** Returns the config unchanged if it lacks nothing. */
 export function withImageNeeds(running: string, { config, imageNeeds }: WantedConfig, talos: string): string {
   if (imageNeeds === undefined) return running;
   return withAdditions(running, config, [...imageNeeds(wordsOf(running, talos)), ...neededFiles(config, talos)]);
 }
 
-/** The documents of the config that give a file for which the service of an extension waits on that Talos. */
+/** The config documents that provide files which extension services wait for on this Talos version. */
 export function neededFiles(config: string, talos: string): readonly Fields[] {
   const names = EXTENSIONS.flatMap(({ etcFile }) =>
     etcFile !== undefined && isAtLeastMinor(talos, etcFile.since) ? `EtcFileConfig/${etcFile.name}` : [],
@@ -20,7 +20,10 @@ export function neededFiles(config: string, talos: string): readonly Fields[] {
   return (configValues(config) ?? []).filter((document) => names.includes(documentName(document))).map(fieldsOf);
 }
 
-/** A node that came to 1.14 by an upgrade keeps the config of before, and Talos takes no field in both forms. */
+/**
+ * The Talos version whose config format the node uses. A node upgraded to 1.14 keeps its old format, and Talos rejects a setting given in
+ * both.
+ */
 function wordsOf(running: string, talos: string): string {
   return isAtLeastMinor(talos, '1.14') && !/^kind: Kube(Cluster|Network)Config\s*$/m.test(running) ? 'v1.13.0' : talos;
 }

@@ -1,6 +1,6 @@
 /**
- * Differences between a running and a wanted config with which the same runs: an installer is only read for an install, and a manifest may be
- * another text of the same objects. Talos never removes an object of a manifest (siderolabs/talos k8s/manifest_apply.go).
+ * Marks config differences that do not affect a running node. The installer is read only during an install, and two manifest texts may
+ * describe the same objects. Talos never removes a manifest's objects (siderolabs/talos k8s/manifest_apply.go).
  */
 import { isDeepStrictEqual } from 'node:util';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
@@ -42,7 +42,7 @@ function hasNoProxy(config: string): boolean {
     );
 }
 
-/** Talos 1.12 stopped to read them: Kubernetes has had no pod security policies since 1.25, and the two checks of the API are always on. */
+/** Fields ignored since Talos 1.12: Kubernetes dropped pod security policies in 1.25, and the two API checks are always on. */
 const UNREAD = [
   'cluster.apiServer.disablePodSecurityPolicy',
   'machine.features.rbac',
@@ -59,7 +59,7 @@ function isOfInstaller({ document, path }: Difference): boolean {
     : document === 'UnattendedInstallConfig' && /^(installer\.image|provisioning\.wipe)$/.test(path);
 }
 
-/** Another platform, or Secure Boot switched: the image has the same content, so that no upgrade is planned for it. */
+/** True if the installer's platform or Secure Boot setting changes. The image content is the same, so no upgrade is planned. */
 export function changesBoot(difference: Difference): boolean {
   if (!isOfInstaller(difference)) return false;
   const [from, to] = [parseInstallerImage(difference.from ?? ''), parseInstallerImage(difference.to ?? '')];
@@ -81,7 +81,7 @@ function hasAllObjects({ running, wanted }: ComparedConfigs): boolean {
   return [...needed].every(([name, object]) => isDeepStrictEqual(present.get(name), object));
 }
 
-/** By name. Undefined when not all of them can be told. */
+/** The objects of the inline manifests, keyed by name. Undefined if a manifest cannot be parsed. */
 function objectsIn(config: string): ReadonlyMap<string, Fields> | undefined {
   const objects = new Map<string, Fields>();
   for (const text of (configValues(config) ?? []).map(fieldsOf).flatMap(manifestsOf)) {
@@ -103,7 +103,7 @@ function itemsOf(object: Fields): readonly Fields[] {
   return textField(object, 'kind')?.endsWith('List') === true ? items.map(fieldsOf) : [object];
 }
 
-/** Without the version of its API: it is one object in all of them. */
+/** An object's key, without the API version, which does not affect its identity. */
 function nameOf(object: Fields): string {
   const [group = '', version] = (textField(object, 'apiVersion') ?? '').split('/');
   const { name, namespace = 'default' } = fieldsOf(object['metadata']);

@@ -10,7 +10,7 @@ interface Configs {
   readonly talos: string;
 }
 
-/** When the settings move to the other place, the image and all settings that no step changes move with them. */
+/** When the kubelet's settings move between field and document, the image and all unchanged settings move too. */
 export function withKubeletMoved(changed: string, configs: Configs): string {
   const isDocument = parseConfig(changed).has('KubeletConfig');
   if (isDocument === parseConfig(configs.running).has('KubeletConfig')) return changed;
@@ -26,7 +26,7 @@ function isOfKubelet(path: string): boolean {
   return path.startsWith('machine.kubelet.');
 }
 
-/** Only an upgrade of Kubernetes changes its version. */
+/** Keeps the running kubelet image, which only a Kubernetes upgrade may change. */
 function withRunningImage(changed: string, { running, wanted, talos }: Configs): string {
   const [runs, wants] = [running, wanted].map((config) => kubernetesImages(config).get('kubelet'));
   if (runs === undefined || wants === undefined) return changed;

@@ -1,4 +1,4 @@
-/** Where a machine config names the images and arguments of Kubernetes, in the words of any Talos version. */
+/** Locates the images and arguments of Kubernetes components in a machine config, in any Talos version's format. */
 import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
@@ -7,7 +7,7 @@ import type { ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 interface ImagePlace {
-  /** In the document without a kind. */
+  /** The path in the v1alpha1 document. */
   readonly path: readonly [string, string];
   readonly kind: string;
 }
@@ -29,7 +29,7 @@ const PARTS: readonly ImagePart[] = [
   'kubelet',
 ];
 
-/** Of the parts whose image the config names. */
+/** The images that the config names, keyed by component. */
 export function kubernetesImages(config: string): ReadonlyMap<string, string> {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   return new Map(
@@ -40,7 +40,7 @@ export function kubernetesImages(config: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The `extraArgs` of etcd or of a part of Kubernetes. */
+/** The `extraArgs` of etcd or of a Kubernetes component. */
 export function extraArgsIn(config: string, component: string): Fields {
   const places: Readonly<Record<string, ImagePlace>> = {
     ...PLACES,
@@ -57,7 +57,7 @@ function sectionsAt(documents: readonly Fields[], { path, kind }: ImagePlace): r
   );
 }
 
-/** Whether the difference is that of the part's image. */
+/** Whether the difference changes this component's image. */
 export function isImageOf(part: ImagePart, { document, path }: Pick<ConfigDifference, 'document' | 'path'>): boolean {
   const place: ImagePlace = PLACES[part];
   return document === 'v1alpha1'
@@ -70,8 +70,8 @@ export function isKubernetesImage(difference: ConfigDifference): boolean {
 }
 
 /**
- * Whether Talos makes a manifest of it, and an object in the cluster of that: settings of kube-proxy, CoreDNS and flannel, and manifests in the config. The CNI
- * itself is not exchanged by it.
+ * Whether the difference affects Talos' manifests: the settings of kube-proxy, CoreDNS or flannel, or manifests in the config. Replacing the
+ * CNI does not count.
  */
 export function isOfTalosManifests(difference: ConfigDifference): boolean {
   const { document, path, change, mayGo, place, effect } = difference;
@@ -81,14 +81,14 @@ export function isOfTalosManifests(difference: ConfigDifference): boolean {
   return document === 'v1alpha1' || path !== '' || /^Kube(Inline|External)ManifestConfig/.test(document);
 }
 
-/** Which CNI the cluster has, not one of its settings. */
+/** Whether the difference replaces the CNI, as opposed to changing its settings. */
 export function isOfCni({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? /^cluster\.network\.cni(\.(name|urls)\b|$)/.test(path)
     : document === 'KubeFlannelCNIConfig' && path === '';
 }
 
-/** The config with no image of Kubernetes newer than that; unchanged for an empty version. */
+/** Caps the config's Kubernetes images at `version`. An empty version changes nothing. */
 export function withKubernetesAtMost(config: string, version: string): string {
   if (version === '') return config;
   let text = config;
@@ -99,7 +99,7 @@ export function withKubernetesAtMost(config: string, version: string): string {
   return text;
 }
 
-/** The same wanted config with one image exchanged: for a version on the way. */
+/** Replaces one image in the wanted config, for an intermediate upgrade version. */
 export function withImage(wanted: WantedConfig, from: string, to: string): WantedConfig {
   if (from === to) return wanted;
   const exchange = (text: string): string => text.replaceAll(from, to);

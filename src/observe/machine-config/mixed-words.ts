@@ -1,6 +1,6 @@
 /**
- * Configs for Talos 1.14 that another tool has made: talhelper 3.1.16 writes some of their settings as documents and others in the older words.
- * Neither the words of 1.14 nor those of an earlier version are like that.
+ * Handles Talos 1.14 configs in a mixed format. talhelper 3.1.16 writes some settings as documents and others as legacy fields, which matches
+ * no Talos version's own format.
  */
 import { IchorError } from '../../base/errors.ts';
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
@@ -8,8 +8,8 @@ import { TO_DOCUMENTS } from './kubelet-form.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 /**
- * The running config in the documents of 1.14, where the wanted one is in them and no form in the older words is: the other tool has written some of
- * them already, or a patch in the file is such a document.
+ * Converts the running config to the 1.14 documents if the wanted config uses them and no older format fits. That happens if another tool
+ * wrote some of them, or a patch in the cluster file is one.
  */
 export function inWordsOf(wanted: WantedConfig, running: string): string {
   return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewritten(wanted, running) : running;
@@ -21,20 +21,24 @@ export function needsRewriting({ config, older }: WantedConfig, runs: (kind: str
   return runs('KubeNetworkConfig') || older?.().some((form) => !hasKind(form, 'KubeClusterConfig')) === false;
 }
 
-/** Undefined where no edit of the file could need it: the file is for an older Talos, or the node has the documents. */
+/**
+ * The running config converted to the 1.14 documents. Undefined if no edit could need that: the file targets an older Talos, or the node
+ * already has them.
+ */
 export function rewrittenIfOlder(wanted: WantedConfig, running: string): string | undefined {
   const isOlder = hasKind(wanted.config, 'KubeClusterConfig') && !hasKind(running, 'KubeClusterConfig');
   try {
     return isOlder ? rewritten(wanted, running) : undefined;
   } catch (reason) {
-    // A live plan says why, once an edit needs it.
+    // A live plan reports the error once an edit needs the conversion.
     if (reason instanceof IchorError) return undefined;
     throw reason;
   }
 }
 
 function rewritten({ config }: WantedConfig, running: string): string {
-  // A field that the file still has in the older words would come back beside its document. So would the document of the kubelet that it deletes.
+  // Do not migrate fields that the cluster file still has in the legacy format, or they would end up in both forms. The same holds for the
+  // kubelet's fields if the file deletes KubeletConfig.
   const kept = migrateConfig(config, TO_DOCUMENTS).changes.map(({ path }) => path);
   const except = hasKind(config, 'KubeletConfig') ? kept : [...kept, ...kubeletFields(running)];
   return migrateConfig(running, { ...TO_DOCUMENTS, except }).text;

@@ -5,7 +5,7 @@ import { valueAt } from '../../talos/effective/words.ts';
 import { placeOf, withSettings, type ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
-/** The names are those of plans and observations. */
+/** These names appear in plans and observations. */
 const NEW_DEFAULTS = [
   { name: 'workload isolation', document: 'SecurityProfileConfig', path: ['workloadIsolation'] },
   { name: 'weekly trim', document: 'FilesystemTrimConfig', path: ['interval'] },
@@ -14,19 +14,19 @@ const NEW_DEFAULTS = [
 
 type NewDefault = (typeof NEW_DEFAULTS)[number];
 
-/** Those that the config does not switch on. */
+/** The new defaults that the config does not enable. */
 export function lackedDefaults(config: string): readonly string[] {
   return NEW_DEFAULTS.filter((one) => !isOn(config, one)).map(({ name }) => name);
 }
 
-/** Those that the wanted config has although the file does not ask for them. */
+/** The new defaults that the wanted config enables although the cluster file does not ask for them. */
 export function unaskedDefaults({ config, defaults }: WantedConfig): readonly string[] {
   return NEW_DEFAULTS.filter(
     (one) => isOn(config, one) && defaults?.(config)(placeOf(one.document, one.path)) === true,
   ).map(({ name }) => name);
 }
 
-/** A document that has nothing else goes as a whole. */
+/** Removes the named defaults, and any document that is empty afterwards. */
 export function withoutDefaults(config: string, names: readonly string[], talos: string): string {
   if (names.length === 0) return config;
   const going = NEW_DEFAULTS.filter(({ name }) => names.includes(name));

@@ -1,6 +1,6 @@
 /**
- * A patch may be a document that the Talos with which a node came up did not have. It can stand beside the older settings, so that nothing else of
- * the node's config has to be written anew for it.
+ * A patch may be a document kind that is newer than the node's config format. It can be added next to the older settings, without rewriting
+ * the rest of the config.
  */
 import { fieldsOf, textField } from '../../base/record.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -9,7 +9,10 @@ import { configValues } from '../../talos/config-values.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
 import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
 
-/** Links are configured in one way or the other. Documents of 1.14 replace older settings: see `mixed-words.ts`. */
+/**
+ * Whether this kind can be added to an older config. Link documents cannot mix with legacy fields, and the 1.14 documents replace older
+ * settings (see `mixed-words.ts`).
+ */
 function standsBeside(kind: string, older: TalosMinor): boolean {
   const isOfLinks = endsDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
   return !isOfLinks && !documentTable(older).kinds.has(kind) && documentTable('1.13').kinds.has(kind);
@@ -28,7 +31,7 @@ function deletesUnknown(document: string, older: TalosMinor): boolean {
 }
 
 export interface PartedPatches {
-  /** Without the newer documents. */
+  /** The patches without the newer documents. */
   readonly patches: readonly Patch[];
   readonly newerKinds: ReadonlySet<string>;
 }
@@ -46,7 +49,7 @@ export function partPatches(all: readonly Patch[], older: TalosMinor): PartedPat
   return { patches, newerKinds };
 }
 
-/** `form` with the documents of these kinds that `config` has. */
+/** Appends the documents of these kinds from `config` to `form`. */
 export function withDocumentsOf(form: string, config: string, kinds: ReadonlySet<string>): string {
   return [form, ...config.split(SEPARATOR).filter((text) => kinds.has(kindOf(text)))].join('---\n');
 }

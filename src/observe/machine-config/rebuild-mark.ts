@@ -1,9 +1,9 @@
 /**
- * The mark by which a rebuild knows its own work, on any computer. It is a document of the first config that a wiped node gets, so no node has
- * its new config without it. Talos ignores the config of a service that does not exist, and takes it away without a restart.
+ * The mark by which a rebuild, on any computer, recognises nodes that it has rebuilt. The mark is a document in a wiped node's first config,
+ * so the new config never arrives without it. Talos ignores the config of a nonexistent service, and removes it without a restart.
  */
 
-/** What is being rebuilt. */
+/** Whether the whole cluster or a single node is being rebuilt. */
 export type RebuildScope = 'cluster' | 'node';
 
 const NAME = 'ichor-rebuild-v1';
@@ -21,7 +21,7 @@ export function rebuildScopeIn(config: string): RebuildScope | undefined {
   return mark.includes('SCOPE=node') ? 'node' : 'cluster';
 }
 
-/** The other documents keep their very text. */
+/** The other documents keep their exact text. */
 export function withoutRebuildMark(config: string): string {
   if (rebuildScopeIn(config) === undefined) return config;
   return config

@@ -1,6 +1,6 @@
 /**
- * Which values of a machine config may be shown. Configs are full of secrets and patches may put one anywhere, so a value is shown only
- * when neither its place nor its looks speak against it.
+ * Decides which machine config values may be shown. A patch can put a secret anywhere, so a value is shown only if neither its path nor its
+ * content suggests one.
  */
 
 export const SECRET = '(secret)';
@@ -35,7 +35,7 @@ const SECRET_LOOKS = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Z
 const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;
 const LONGEST_SHOWN = 160;
 
-/** Keys from the document's root; list positions are no keys. */
+/** `path` holds the keys from the document root, without list indexes. */
 export function mayShow(path: readonly string[], value: string): boolean {
   if (value.length > LONGEST_SHOWN || value.includes('\n')) return false;
   // The names of feature gates have words such as `containers` and `token` in them.
@@ -46,7 +46,7 @@ export function mayShow(path: readonly string[], value: string): boolean {
   return !SECRET_LOOKS.test(value.replaceAll(/\b[0-9a-f]{64}\b/g, 'id'));
 }
 
-/** A kernel argument without a value that may be secret: URLs carry tokens in their query (`talos.config=`, `siderolink.api=`). */
+/** Redacts a kernel argument's value if it may be secret. URLs carry tokens in their query (`talos.config=`, `siderolink.api=`). */
 export function shownArgument(text: string): string {
   const equals = text.indexOf('=');
   if (equals < 0) return text;

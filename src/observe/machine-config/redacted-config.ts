@@ -1,4 +1,4 @@
-/** A machine config without its secrets: enough to compare every other setting of it later, where neither the node nor the secrets are at hand. */
+/** A machine config with its secrets redacted, so that its other settings can be compared later without the node or the secrets. */
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
 import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { parseConfig } from './canonical.ts';
@@ -36,7 +36,7 @@ function redacted(keys: readonly string[], value: unknown, hidden: readonly stri
   return !isHidden && mayShow(keys, String(value)) ? value : SECRET;
 }
 
-/** Places that are not compared, for example `v1alpha1 machine.token`. Entries of lists are one place. */
+/** The redacted paths, which cannot be compared, such as `machine.token`. All entries of a list share one path. */
 export function secretPlaces(config: string): readonly string[] {
   const places = new Set<string>();
   const walk = (name: string, keys: readonly string[], value: unknown): void => {

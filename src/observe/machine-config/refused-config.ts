@@ -1,4 +1,4 @@
-/** Tells a crash that a config causes from one that is left over: a node reports the old crash for a while after its config was corrected. */
+/** Distinguishes a crash caused by the current config from a stale one: a node keeps reporting a crash for a while after its config is fixed. */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import type { NodeProblem } from '../symptoms/problem.ts';
 import { hasRefusedArgument } from '../symptoms/refused-setting.ts';

@@ -1,13 +1,13 @@
 /**
- * A config with which a node gives the VIP up and does not ask for it: the address stays in it, on a link that does not exist. Left out altogether,
- * it would for a moment be an address like any other, and kubelet and etcd might move to it.
+ * Builds a config that makes a node release the VIP, by moving the VIP to a nonexistent link. If it were removed instead, it would briefly
+ * count as an ordinary address, and the kubelet and etcd might move to it.
  */
 import { isMap, isSeq, parseAllDocuments, type Document, type YAMLMap } from 'yaml';
 import { scalarsAsWritten } from '../../base/yaml-text.ts';
 
 const NO_LINK = 'ichor-drill';
 
-/** Undefined where the config does not have this VIP on a plain link. */
+/** Undefined if the config does not have this VIP on a plain link. */
 export function withReleasedVip(config: string, vip: string): string | undefined {
   const documents = parseAllDocuments(config, { customTags: scalarsAsWritten });
   const changes = documents.map((document) => releaseDocument(document, vip) || releaseInterface(document, vip));
@@ -26,7 +26,7 @@ function releaseDocument(document: Document, vip: string): boolean {
   return true;
 }
 
-/** Of 1.11 and of configs that were written for it. */
+/** Handles the config format of Talos 1.11. */
 function releaseInterface(document: Document, vip: string): boolean {
   const interfaces = document.getIn(['machine', 'network', 'interfaces']);
   if (!isSeq(interfaces)) return false;
@@ -42,7 +42,7 @@ function releaseInterface(document: Document, vip: string): boolean {
   return true;
 }
 
-/** Those of clouds are given up by another API, which would then be asked for a link that is not there. */
+/** Excludes cloud VIPs: they are released through the provider's API, which would be given a nonexistent link. */
 function hasPlainVip(item: YAMLMap, vip: string): boolean {
   const own = item.get('vip');
   return isMap(own) && own.get('ip') === vip && !own.has('equinixMetal') && !own.has('hcloud');

@@ -1,4 +1,4 @@
-/** The machine configs of a cluster's nodes: the image of each planned, then its config made. */
+/** Renders the nodes' machine configs: plans each node's image, then generates its config. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { IchorError } from '../../base/errors.ts';
 import { earlierReleases, isBeyondTables, tablesOf } from '../../catalog/versions.ts';
@@ -23,7 +23,7 @@ export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecr
   return createInputs(cluster, opened)(node);
 }
 
-/** For many nodes of one cluster: machines that ask for the same image share one plan. */
+/** Creates render inputs for many nodes. Nodes with the same image share one image plan. */
 export function createInputs(cluster: Cluster, opened: OpenedSecrets): (node: NodeSpec) => RenderInput {
   const planOf = createImagePlanner(cluster);
   return (node) => ({ cluster, node, ...opened, image: partsForConfig(planOf(node)) });
@@ -36,7 +36,7 @@ function partsForConfig({ urls, modules, sysctls, kernelArgs }: ImagePlan): Node
 export interface OpenedSecrets {
   readonly bundle: SecretsBundle;
   readonly features: readonly ResolvedFeature[];
-  /** With what features hold back from a node that comes up. */
+  /** Include the config that features hold back while a node comes up. */
   readonly hasHeldBack?: boolean;
 }
 
@@ -49,7 +49,7 @@ export function renderAll(
   return new Map(nodes.map((node) => [node.name, render(node)]));
 }
 
-/** For commands that look at one node after the other: a large cluster is never held as a whole. */
+/** Renders one node at a time, so that a large cluster's configs are never all in memory. */
 export function createNodeRenderer(cluster: Cluster, secrets: OpenedSecrets): (node: NodeSpec) => RenderedNode {
   const renderer = createRenderer({ cluster, ...secrets });
   const planOf = createImagePlanner(cluster);
@@ -64,7 +64,7 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
   const planOf = createImagePlanner(cluster);
   return (node) => {
     const parts = (): FormParts => ({ renderer, node, image: partsForConfig(planOf(node)) });
-    // Asked for again and again while a node is watched, and of few nodes at all.
+    // Lazy and cached: few nodes need these formats, but those ask on every poll.
     const earlier = once(() => earlierForms(parts()));
     const byRunning = new Map<string, readonly string[]>();
     const byFields = new Map<string, readonly string[]>();
@@ -86,7 +86,7 @@ interface FormParts {
   readonly image: NodeImage;
 }
 
-/** In the words of the Talos versions before the node's own, newest first. Left out are those that have no words for all of it. */
+/** The config in the formats of earlier Talos versions, newest first. Skips formats that cannot express all of it. */
 function earlierForms(
   { renderer, node, image }: FormParts,
   legacyFields: readonly LegacyField[] = [],
@@ -107,8 +107,8 @@ function earlierForms(
 }
 
 /**
- * For a config that another tool has made for Talos 1.12 or later, with links, name servers or time servers as fields. Talos refuses some
- * of them beside a document of a patch.
+ * Variants that match another tool's config for Talos 1.12 or later, with links, name servers or time servers as legacy fields. Talos refuses
+ * some of those fields next to a patch's document.
  */
 function formsWithFields(parts: FormParts, legacyFields: readonly LegacyField[]): readonly string[] {
   const { renderer, node, image } = parts;
@@ -117,7 +117,7 @@ function formsWithFields(parts: FormParts, legacyFields: readonly LegacyField[])
   return [...own, ...earlierForms(parts, legacyFields)].filter((form) => isValid(form, { renderer, node, image }));
 }
 
-/** With each field of a patch in the form that the running config has it in; none where that changes nothing. */
+/** Variants in which each patched setting is a field or a document, as in the running config. Empty if that changes nothing. */
 function runningForms({ renderer, node, image }: FormParts, running: string): readonly string[] {
   const asDocument = node.patches.length === 0 ? undefined : formsIn(running);
   if (asDocument === undefined) return [];

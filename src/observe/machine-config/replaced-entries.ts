@@ -4,7 +4,7 @@
  */
 import type { ConfigDifference } from './diff.ts';
 
-/** Of the differences, the entries that the file has another value for. `address`: where the node answers now. */
+/** The removed entries that the cluster file replaces with another value. `address` is the node's current address. */
 export function replacedEntries(
   differences: readonly ConfigDifference[],
   address: string | undefined,
@@ -48,7 +48,7 @@ function replaces(next: ConfigDifference, old: ConfigDifference, address: string
   return [old, next].every(({ path }) => path.endsWith('nameservers[0]'));
 }
 
-/** As a difference shows it. One with a metric or a table is meant to be there beside another. */
+/** `route` is a difference's display text. A route with a metric or table is meant to coexist with another, and does not count. */
 function isDefaultRoute(route: string): boolean {
   const fields = route.slice(1, -1).split(', ');
   return (

@@ -1,6 +1,6 @@
 /**
- * Talos 1.14 takes some settings as fields and as documents. Which form a patch gets depends on what else is in it, so an edit of one line can change the
- * form of the others. A node is compared in the forms that it has: else an unchanged `machine.env` would cost a reboot.
+ * Talos 1.14 accepts some settings as either fields or documents. A patch's form depends on its other contents, so editing one line can change
+ * the form of the rest. A node is compared in the forms that it already has; otherwise an unchanged `machine.env` would cost a reboot.
  */
 import { fieldsOf, textField } from '../../base/record.ts';
 import type { FormChoice } from '../../render/older-patch.ts';

@@ -1,6 +1,6 @@
 /**
- * Whether two configs give a machine the same links and the same name. They may say so in other words: devices or documents, a link by its name
- * or by its MAC. Only configs are judged of which this file knows every word that they use for their links.
+ * Decides whether two configs give a machine the same links and hostname despite different notation: devices or documents, selection by name
+ * or by MAC. Links are compared only if this module knows every link setting in both configs.
  */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -27,7 +27,7 @@ export interface NetworkComparison {
 
 type DifferencePath = Pick<ConfigDifference, 'document' | 'path'>;
 
-/** The differences without those that only say the same network in other words. */
+/** Drops differences that only express the same network in another notation. */
 export function withoutSameNetwork<T extends DifferencePath>(
   differences: readonly T[],
   compared: NetworkComparison,
@@ -73,7 +73,7 @@ const HEADER = ['apiVersion', 'kind', 'name'];
 const DEVICE = ['interface', 'deviceSelector', 'addresses', 'routes', 'mtu', 'dhcp', 'vip'];
 const ROUTE = ['network', 'destination', 'gateway', 'metric'];
 
-/** As text; undefined when the config says more of its links than is understood here. */
+/** The config's links as canonical text. Undefined if it uses link settings that this module does not know. */
 function networkOf(values: readonly unknown[], links: readonly MachineLink[]): string | undefined {
   const documents = values.map(fieldsOf);
   if (!documents.every(isKnown)) return undefined;
@@ -81,7 +81,7 @@ function networkOf(values: readonly unknown[], links: readonly MachineLink[]): s
   const found = new Map<string, unknown>();
   for (const link of wanted) {
     const machine = machineLinkOf(link, links);
-    // Two entries for one link: which of them wins is Talos' business.
+    // Give up on two entries for one link, since only Talos knows which wins.
     if (machine === undefined || found.has(machine.mac)) return undefined;
     found.set(machine.mac, settingsOf(link));
   }
@@ -143,7 +143,7 @@ function settingsOf({ dhcp, isRouteLeased, addresses, vips, routes, mtu }: Effec
   };
 }
 
-/** An address without a prefix is itself alone. */
+/** An address without a prefix length is a /32 or /128. */
 function canonicalCidr(text: string): string {
   const [ip = '', prefix = ip.includes(':') ? '128' : '32'] = text.split('/');
   return `${canonicalAddress(ip) ?? ip}/${prefix}`;

@@ -1,4 +1,4 @@
-/** How far a machine config is in the rotation of a secret, and the same config at another stage. Knows the fields of 1.13 and the documents of 1.14. */
+/** Reads and sets a machine config's stage in a secret rotation. Supports the fields of Talos 1.13 and the documents of 1.14. */
 import { createPublicKey } from 'node:crypto';
 import { parseAllDocuments } from 'yaml';
 import { fieldsOf } from '../../base/record.ts';
@@ -9,7 +9,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
 import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
 
-/** In order. `accepted`: the old secret is used and the new one accepted. `swapped`: the other way round. */
+/** The stages in order. `accepted`: the old secret is used and the new one accepted. `swapped`: the other way round. */
 export const STAGES = ['old', 'accepted', 'swapped', 'new'] as const;
 export type Stage = (typeof STAGES)[number];
 
@@ -21,13 +21,13 @@ type Path = readonly string[];
 /** A value that is undefined or an empty list removes the key. */
 type Edit = readonly [Path, unknown];
 
-/** The place of one secret in one kind of document. */
+/** The location of one secret in one kind of document. */
 interface Slot {
-  /** Absent: the document without kind. */
+  /** Absent for the v1alpha1 document. */
   readonly kind?: string;
-  /** Undefined where the document does not hold the secret. */
+  /** Undefined if the document does not hold the secret. */
   uses(document: unknown, secret: SecretValue): boolean | undefined;
-  /** Absent where Talos takes only one value. */
+  /** Absent if Talos accepts only one value. */
   accepts?(document: unknown, secret: SecretValue): boolean;
   /** The CAs or public keys, in PEM, that the document trusts beside the one it uses. */
   trusts?(document: unknown): readonly string[];
@@ -43,8 +43,8 @@ interface Roles {
 }
 
 /**
- * `other`: it uses neither of the two. Undefined: the config has no such secret, like a worker's for the etcd CA. With `wanted`, the config
- * from the cluster file, the last stage also requires that no stray CA is left.
+ * Returns `other` if the config uses neither the old nor the new secret, and undefined if it has no such secret, as a worker has no etcd CA.
+ * Given `wanted`, the cluster file's config, the last stage also requires that no stray CA is left.
  */
 export function stageOf(
   config: string,
@@ -144,7 +144,7 @@ function filledText(document: unknown, ...path: Path): string | undefined {
   return text === '' ? undefined : text;
 }
 
-/** `list` without both secrets, and with the other one where it is accepted. */
+/** Removes both secrets from `list`, then adds `other` back if it is accepted. */
 function acceptedList<Item>(
   list: readonly Item[],
   { used, other, acceptsOther, dropped }: Roles,

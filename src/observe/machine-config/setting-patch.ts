@@ -1,9 +1,9 @@
-/** The patches that give a config some settings of another one, named as `settings.ts` names them. */
+/** Builds patches that copy chosen settings from a config. Settings are identified as in `diff.ts`. */
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
 import { parseConfig } from './canonical.ts';
 import { entryKey, IDENTIFYING, stepsOf } from './diff.ts';
 
-/** One for each document that is concerned. */
+/** Returns one patch per affected document. */
 export function patchesFor(config: string, places: readonly string[]): readonly Fields[] {
   const documents = parseConfig(config);
   const patches = new Map<string, unknown>();
@@ -19,7 +19,7 @@ export function patchesFor(config: string, places: readonly string[]): readonly 
   return [...patches.values()].map(fieldsOf);
 }
 
-/** Only what leads to the setting. An entry of a list keeps what tells it from the others. */
+/** Prunes a value to the setting's path. A list entry keeps its identifying keys. */
 function partAt(value: unknown, [step, ...rest]: readonly string[]): unknown {
   if (step === undefined) return value;
   if (!Array.isArray(value)) return { [step]: partAt(fieldsOf(value)[step], rest) };

@@ -1,6 +1,6 @@
 /**
- * Settings that a cluster file leaves to Talos: its generator makes them for every cluster. A node that another tool has set up may have others
- * there, and the file does not ask for a change.
+ * Identifies settings that Talos generates for every cluster, and that the cluster file does not set. A node set up by another tool may have
+ * other values, which the file does not ask to change.
  */
 import { IchorError } from '../../base/errors.ts';
 import { earlierReleases } from '../../catalog/versions.ts';
@@ -11,16 +11,16 @@ import { documentsFor } from '../../talos/generate/generate.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { placesIn, settingDifferences, stepsOf } from './diff.ts';
 
-/** Whether the wanted config has a setting only because Talos gives it to everyone. */
+/** Whether the wanted config has a setting only as a Talos default. */
 export type IsDefault = (place: string) => boolean;
 
-/** `wanted`: the node's config in the words of its Talos or of an earlier one. */
+/** `wanted` is the node's config in the format of its own or an earlier Talos version. */
 export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
   let configs: readonly string[] | undefined;
   let last: { readonly of: string; readonly isDefault: IsDefault } | undefined;
   return (wanted) => {
     configs ??= plainConfigs(node);
-    // Asked at every look at a node that differs.
+    // Cached, since every observation of a differing node needs the result.
     if (last?.of !== wanted) last = { of: wanted, isDefault: compareWith(node, configs, wanted) };
     return last.isDefault;
   };
@@ -39,7 +39,7 @@ function compareWith(node: NodeSpec, configs: readonly string[], wanted: string)
   };
 }
 
-/** The configs that Talos makes for an unknown cluster. Values that the file must set must not be equal by chance: name, endpoint, versions. */
+/** Talos' default configs for a dummy cluster. The name, endpoint and Kubernetes version are chosen not to match the file's by chance. */
 function plainConfigs(node: NodeSpec): readonly string[] {
   const kubernetes = node.kubernetes.replace(/\d+$/, '999');
   return [node.talos, ...earlierReleases(node.talos)].flatMap((talos) => {
@@ -47,7 +47,7 @@ function plainConfigs(node: NodeSpec): readonly string[] {
       const input = { clusterName: 'any', endpoint: 'https://any.invalid:6443', bundle: NO_SECRETS, talos, kubernetes };
       return [encodeDocumentsFor(documentsFor(input, node.role), talos)];
     } catch (reason) {
-      // That Talos does not know this Kubernetes.
+      // This Talos version does not support the Kubernetes version.
       if (reason instanceof IchorError) return [];
       throw reason;
     }
@@ -62,7 +62,7 @@ const NO_SECRETS: SecretsBundle = {
   certs: { etcd: NONE, k8s: NONE, k8saggregator: NONE, k8sserviceaccount: { key: NONE.key }, os: NONE },
 };
 
-/** A patch asks for what it says, also where that is the default. */
+/** A setting in a patch counts as requested, even if it equals the default. */
 function placesInPatches({ patches }: NodeSpec): readonly string[] {
   return patches.flatMap(({ text }) => (configValues(text) === undefined ? [] : placesIn(text)));
 }

@@ -6,7 +6,7 @@ import { isWithinPath, type ConfigDifference } from './diff.ts';
 import { SECRET } from './redact.ts';
 
 export interface UnknownSetting {
-  /** As `documentName` gives it. */
+  /** The name returned by `documentName`. */
   readonly document: string;
   /** Keys joined by dots, without list positions. Empty for an unknown kind. */
   readonly path: string;

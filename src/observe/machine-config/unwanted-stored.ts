@@ -1,6 +1,6 @@
 /**
- * What the config that a node has stored for its next boot changes, and the file does not want: a run was killed after it had stored it, and the file
- * is another one since, or somebody has staged a config by hand. Any reboot would bring it.
+ * Finds changes staged for a node's next boot that the cluster file does not want. They come from a killed run followed by an edit of the
+ * file, or from manual staging. Any reboot would apply them.
  */
 import { canonicalConfig } from './canonical.ts';
 import { settingDifferences, type SettingDifference } from './diff.ts';
@@ -8,7 +8,7 @@ import { settingDifferences, type SettingDifference } from './diff.ts';
 export interface StoredConfig {
   readonly running: string;
   readonly stored: string;
-  /** In the words in which the stored one is written. */
+  /** The wanted config, in the stored config's format. */
   readonly wanted: string;
   readonly ephemeral?: readonly string[];
 }
@@ -28,7 +28,7 @@ export function unwantedStored({
   );
 }
 
-/** A whole document that comes may be wanted otherwise in a part only. */
+/** A staged new document is unwanted even if only part of it differs from the wanted one. */
 function isWithin(path: string, other: string, isWhole: boolean): boolean {
   return isWhole || other === '' || path.startsWith(`${other}.`) || path.startsWith(`${other}[`);
 }

@@ -12,9 +12,9 @@ export interface WantedConfig {
   readonly config: string;
   /** The Talos version that it was rendered for. Absent: the one that the node runs. */
   readonly talos?: string;
-  /** With the parts that features hold back at first: a node that runs this config is up to date as well. */
+  /** The config including the parts that features initially hold back. A node that runs it is also up to date. */
   readonly released?: string;
-  /** What the node must have for that: once it does, `released` is what is wanted. */
+  /** The prerequisites of `released`. Once the node meets them, `released` is the wanted config. */
   readonly gates?: readonly FeatureGate[];
   /**
    * The same config in the form of earlier Talos versions, newest first. An upgrade does not rewrite the config of a node, so a node that
@@ -23,8 +23,8 @@ export interface WantedConfig {
   readonly older?: OlderForms;
   /** Tells which settings of one of these configs the file leaves to Talos' own default. Absent: the file asks for all of them. */
   readonly defaults?: (config: string) => IsDefault;
-  /** Values in it that change each time: in their place a running node may have any value. */
+  /** Values that change with every render. A running node may have any value in their place. */
   readonly ephemeral?: readonly string[];
-  /** The parts of the config that the node's image needs, in the form of that Talos version. Absent: nothing is ever sent for it. */
+  /** The config fragments that the node's image needs, in that Talos version's format. If absent, none are sent. */
   readonly imageNeeds?: (talos: string) => readonly Fields[];
 }
