@@ -12,7 +12,7 @@ import { parseManifest, type BackupManifest } from './manifest.ts';
 import { CHECKSUM_BYTES, currentMeta, HEAD_BYTES, VerifiedSnapshot } from './verify-snapshot.ts';
 
 export interface ProjectFile {
-  /** Relative, with slashes. */
+  /** A relative path with forward slashes. */
   readonly path: string;
   readonly content: Uint8Array;
   readonly namedAs?: string | undefined;
@@ -33,15 +33,15 @@ export interface Packing {
   readonly project: Project;
   /** Names one of these keys that the secrets bundle lacks; undefined if it decrypts all Secrets. */
   readonly findMissingKey: (used: readonly UsedKey[]) => Promise<string | undefined>;
-  /** The archive ends only after this has resolved. */
+  /** The archive is completed only after this callback has resolved. */
   readonly onManifest: (manifest: BackupManifest) => Promise<void>;
 }
 
 const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json'];
-/** Of all members but the snapshot: they are held in memory. */
+/** Size limit for all members except the snapshot, which are held in memory together. */
 export const MAX_PROJECT_BYTES: number = 256 * 2 ** 20;
 
-/** Throws before its end unless the snapshot is whole. */
+/** Streams the tar file. Throws before the end if the snapshot is incomplete or damaged. */
 export async function* packArchive(snapshot: AsyncIterable<Uint8Array>, packing: Packing): AsyncGenerator<Uint8Array> {
   const { readable, controller } = createTarPacker();
   const source = snapshot instanceof VerifiedSnapshot ? snapshot : new VerifiedSnapshot(snapshot, 'file');
@@ -81,8 +81,8 @@ async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing:
 }
 
 /**
- * The pages and their SHA-256: a snapshot stays as it is, and a copy of etcd's own file becomes one. tar needs the size first, and only that
- * of the pages is known then.
+ * Yields the pages and then their SHA-256. A snapshot passes unchanged, and a copy of etcd's database file becomes a snapshot. tar needs the
+ * size in advance, when only the size of the pages is known.
  */
 async function* withChecksum(chunks: AsyncIterable<Uint8Array>, pageBytes: number): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
@@ -116,14 +116,14 @@ export async function* unpackArchive(
         continue;
       }
       held += header.size;
-      if (held > MAX_PROJECT_BYTES) throw new DamagedBackup('is a tar file, but no backup: its files are too large');
+      if (held > MAX_PROJECT_BYTES) throw new DamagedBackup('is a tar file, but not a backup: its files are too large');
       members.set(name, await buffer(body));
     }
   } catch (reason) {
     if (reason instanceof IchorError || reason instanceof DamagedBackup) throw reason;
     throw new DamagedBackup(`is cut off or damaged: ${messageOf(reason)}`);
   }
-  if (snapshots !== 1) throw new DamagedBackup(`is cut off, or no backup: it has no member ${SNAPSHOT}`);
+  if (snapshots !== 1) throw new DamagedBackup(`is cut off, or not a backup: it has no member ${SNAPSHOT}`);
   const manifest = parseManifest(members.get(MANIFEST)?.toString() ?? '', location);
   if (manifest === undefined) throw new DamagedBackup(`is cut off or damaged: it has no valid ${MANIFEST}`);
   const files = manifest.files.map(({ path, sha256, namedAs }) => {

@@ -5,9 +5,9 @@
 
 export interface Meta {
   readonly pageSize: number;
-  /** Of the bucket that lists all buckets. */
+  /** The root page of the bucket that lists all buckets. */
   readonly root: number;
-  /** Undefined where the list of free pages is not stored, which is etcd's default. */
+  /** The page of the free list. Undefined if the list is not stored, which is etcd's default. */
   readonly freeList: number | undefined;
   /** The file may be longer; what follows these pages is unused. */
   readonly pageCount: number;
@@ -16,7 +16,7 @@ export interface Meta {
 
 export interface PageHeader {
   readonly kind: 'meta' | 'branch' | 'leaf' | 'free-list';
-  /** 1, and more for a page with large values. */
+  /** The number of pages occupied: more than 1 for large values. */
   readonly span: number;
 }
 
@@ -39,7 +39,7 @@ const MAGIC = 0xed_0c_da_ed;
 const HEADER_BYTES = 16;
 const ELEMENT_BYTES = 16;
 const NO_FREE_LIST = 0xff_ff_ff_ff_ff_ff_ff_ffn;
-/** 256 GiB of the smallest pages. Tables are allocated by the count, so it must not be any number. */
+/** 256 GiB at the smallest page size. Tables are allocated by the page count, so it needs a limit. */
 const MAX_PAGES = 2 ** 26;
 const KINDS: ReadonlyMap<number, PageHeader['kind']> = new Map([
   [0x01, 'branch'],

@@ -1,4 +1,4 @@
-/** What the readers of streamed backups share. */
+/** Stream helpers shared by the readers of backups. */
 
 export interface Peeked {
   /** At least the bytes that were asked for, unless the stream is shorter. */
@@ -29,7 +29,7 @@ export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Pr
 /** A layer around the snapshot is broken. The message continues a sentence whose subject is the file: "is cut off: …". */
 export class DamagedBackup extends Error {}
 
-/** Talos sends a snapshot in messages of 1 KiB, and each chunk costs the same in every later stream. */
+/** Joins small chunks. Talos sends a snapshot in messages of 1 KiB, and every later stream has a fixed cost per chunk. */
 export async function* gathered(chunks: AsyncIterable<Uint8Array>, bytes = 65_536): AsyncGenerator<Uint8Array> {
   let [parts, size]: [Uint8Array[], number] = [[], 0];
   for await (const chunk of chunks) {

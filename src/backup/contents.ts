@@ -1,6 +1,6 @@
 /**
- * What an etcd database says about its cluster, gathered while it streams by. Which pages are in use is known only at the end, so entries
- * are noted by page first, and only the notes of pages in use count (etcd server/storage/schema; Kubernetes' keys under /registry).
+ * Collects facts about the cluster from a streamed etcd database. The pages in use are known only at the end, so entries are noted per page,
+ * and the notes of unused pages are dropped (etcd server/storage/schema; Kubernetes' keys under /registry).
  */
 import type { LeafEntry } from './bbolt-pages.ts';
 import { readKeyValue } from './etcd-entries.ts';
@@ -19,9 +19,9 @@ export interface SnapshotContents {
   readonly secretKeys: readonly UsedKey[];
   /** Ids of the bootstrap tokens that have a Secret. */
   readonly bootstrapTokens: readonly string[];
-  /** A restore keeps them. */
+  /** Active etcd alarms. They survive a restore. */
   readonly alarms: readonly string[];
-  /** Current keys by resource (`pods`, `cert-manager.io/certificates`); only where counting was asked for. */
+  /** The number of current keys per resource (`pods`, `cert-manager.io/certificates`), if counting was requested. */
   readonly objects: Readonly<Record<string, number>> | undefined;
 }
 
@@ -30,11 +30,11 @@ export interface UsedKey {
   readonly provider: string;
   readonly name: string;
   readonly count: number;
-  /** The newest value that was written with it, still encrypted, and its key in etcd. */
+  /** The newest value encrypted with this key, and that value's etcd key. */
   readonly sample: { readonly key: string; readonly value: Buffer };
 }
 
-/** `detail`: what matters of the value. Notes hold no part of a page, so that pages can be freed. */
+/** `detail` is the relevant part of the value. A note holds no reference to its page, so that pages can be garbage-collected. */
 export interface Note {
   readonly key: string;
   readonly revision: number;
@@ -43,7 +43,7 @@ export interface Note {
 }
 
 export interface BucketNote {
-  /** Its path: `/key`. */
+  /** The bucket's path: `/key`. */
   readonly bucket: string;
   readonly note: Note;
 }
@@ -58,7 +58,7 @@ const ALARMS = [undefined, 'NOSPACE', 'CORRUPT'];
 
 export class ContentsReader {
   readonly #counts: boolean;
-  /** By `provider:name`. A freed page may give one too: it was written with that key all the same. */
+  /** One encrypted value per `provider:name`. A value from a freed page is fine, since it was encrypted with the same key. */
   readonly #samples = new Map<string, UsedKey['sample'] & { readonly revision: number }>();
 
   /** Counting takes memory for each key in the database. */
@@ -78,7 +78,7 @@ export class ContentsReader {
     return { key, revision, isDeletion, detail };
   }
 
-  /** `notes`: those of the pages in use. */
+  /** `notes` must come only from pages in use. */
   finish(notes: readonly BucketNote[]): SnapshotContents {
     const of = (name: string): readonly Note[] => notes.flatMap(({ bucket, note }) => (bucket === name ? [note] : []));
     const latest = new Map<string, Note>();
@@ -116,7 +116,7 @@ function plainNote({ key, value }: LeafEntry): Note | undefined {
   return isVersion ? { ...plain, key: 'clusterVersion', detail: value.toString('latin1', 0, 32) } : undefined;
 }
 
-/** Objects are protobuf or JSON; texts stand in both as they are. */
+/** Objects are protobuf or JSON. Strings appear verbatim in both, so a regular expression finds them. */
 function detailOf(key: string, value: Buffer): string | undefined {
   if (key.startsWith(SECRETS))
     return /^k8s:enc:([a-z0-9]+):v\d:([^:]+):/
@@ -129,12 +129,12 @@ function detailOf(key: string, value: Buffer): string | undefined {
   return copied(/-----BEGIN CERTIFICATE-----[^]*-----END CERTIFICATE-----/.exec(value.toString('latin1'))?.[0]);
 }
 
-/** A match keeps its whole subject alive. */
+/** Copies a regex match, which would otherwise keep the whole searched string in memory. */
 function copied(text: string | undefined): string | undefined {
   return text === undefined ? undefined : Buffer.from(text, 'latin1').toString('latin1');
 }
 
-/** A first part with a dot is an API group. */
+/** A first path segment that contains a dot is an API group. */
 function resourceOf(key: string): string {
   const [, root, first = '', second] = key.split('/');
   if (root !== 'registry') return 'other';

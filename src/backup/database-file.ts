@@ -15,9 +15,9 @@ import type { BackupPlace } from './places/port.ts';
 import { verifySnapshot, type SnapshotVerdict, type WholeSnapshot } from './verify-snapshot.ts';
 
 export interface StoredDatabase {
-  /** As the person named it. */
+  /** The path as the user wrote it. */
   readonly path: string;
-  /** Verifies the whole file, once while it does not change. Undefined when there is none. */
+  /** Verifies the whole file. The result is cached until the file changes. Undefined if the file does not exist. */
   look(): Promise<DatabaseLook | undefined>;
   /** The database alone, decrypted. */
   read(): AsyncIterable<Uint8Array>;
@@ -32,7 +32,10 @@ export type DatabaseLook = SnapshotVerdict & FileFacts;
 export type WholeDatabase = WholeSnapshot & FileFacts;
 
 interface FileFacts extends Partial<Layers> {
-  /** Milliseconds since the epoch. Known from a manifest, or a name that Ichor or talos-backup gave it: a database holds no time. */
+  /**
+   * Milliseconds since the epoch. The database holds no timestamp, so this comes from the manifest, or from a file name in Ichor's or
+   * talos-backup's format.
+   */
   readonly takenAt: number | undefined;
   /** Copying or decrypting a file changes this. */
   readonly modifiedAt: number;
@@ -100,7 +103,7 @@ export function createDatabaseFile(path: string, absolutePath: string, keys: Dat
   };
 }
 
-/** Rejects unless the file is there and whole. */
+/** Rejects unless the file exists and is intact. */
 export async function requireWhole(file: StoredDatabase): Promise<WholeDatabase> {
   const look = await file.look();
   if (look?.kind === 'whole') return look;

@@ -8,7 +8,7 @@ const EMPTY = Buffer.alloc(0);
 export interface KeyValue {
   readonly revision: number;
   readonly isDeletion: boolean;
-  /** Both are parts of the page. */
+  /** `key` and `value` are views into the page's buffer. */
   readonly key: Buffer;
   readonly value: Buffer;
 }

@@ -1,4 +1,4 @@
-/** Takes the layers off a backup, each known by its first bytes and none by the file's name: age, zstd, tar. Nothing is written to the disk. */
+/** Unwraps a backup's layers: age, zstd, tar. Each is detected by its first bytes, not by the file name. Nothing is written to disk. */
 import { messageOf } from '../base/errors.ts';
 import { decryptAgeStream, isAgeFile } from '../secrets/age.ts';
 import type { Identities } from '../secrets/identities.ts';
@@ -13,7 +13,7 @@ export interface Layers {
 
 export interface Opening {
   readonly location: string;
-  /** Asked only for an encrypted file. */
+  /** Called only for an encrypted file. */
   readonly identities: () => Promise<Identities>;
   /** Called after the last byte. */
   readonly onEnd?: (layers: Layers) => void;
@@ -21,10 +21,10 @@ export interface Opening {
 
 const HEAD_BYTES = 512;
 const ZSTD_MAGIC = '28b52ffd';
-/** One piece is unpacked at once, and 128 KiB of zeros take four bytes. */
+/** Keep input chunks small: 4 bytes of zstd can expand to 128 KiB. */
 const ZSTD_PIECE_BYTES = 1024;
 
-/** The bytes of the snapshot. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` where it cannot be decrypted. */
+/** Yields the snapshot's bytes. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` if decryption fails. */
 export async function* snapshotIn(stored: AsyncIterable<Uint8Array>, opening: Opening): AsyncGenerator<Uint8Array> {
   const { location, identities, onEnd } = opening;
   let layer = await peek(stored, HEAD_BYTES);

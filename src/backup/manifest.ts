@@ -1,4 +1,4 @@
-/** `manifest.json`, the last member of a backup: what the other members are, and what a snapshot cannot say of itself. */
+/** `manifest.json`, the last member of a backup. It lists the other members, and holds the metadata that a snapshot lacks. */
 import * as z from 'zod';
 import { refuseNewerFormat } from '../base/format-version.ts';
 
@@ -10,7 +10,7 @@ const manifest = z.object({
   cluster: z.string(),
   /** RFC 3339. */
   takenAt: z.iso.datetime(),
-  /** Of the node that sent the snapshot. */
+  /** The Talos version of the node that sent the snapshot. */
   talos: z.string().optional(),
   kubernetes: z.string().optional(),
   etcd: z.string().optional(),
@@ -20,15 +20,15 @@ const manifest = z.object({
   bundle: path.optional(),
   /** A key that the snapshot's Secrets need and the bundle lacks: `secretbox key key3`. */
   missingKey: z.string().optional(),
-  /** `namedAs`: the absolute path by which the cluster file refers to it. */
+  /** `namedAs` is the absolute path by which the cluster file refers to the file. */
   files: z.array(z.object({ path, sha256: z.string(), namedAs: z.string().optional() })),
-  /** What the cluster file refers to and the backup lacks, each in a few words. */
+  /** Short descriptions of inputs that the cluster file refers to but the backup lacks. */
   notIncluded: z.array(z.string()),
 });
 
 export type BackupManifest = z.output<typeof manifest>;
 
-/** Undefined for text that is no manifest. Throws for that of a newer Ichor. */
+/** Undefined if the text is not a manifest. Throws if a newer Ichor wrote it. */
 export function parseManifest(text: string, location: string): BackupManifest | undefined {
   let stored: unknown;
   try {

@@ -1,6 +1,6 @@
 /**
- * A backup whose secrets bundle does not decrypt its Secrets. It holds etcd's data, but cannot restore the cluster alone. A marker file beside
- * it says so to lists and schedules, which open no backup and have no private key.
+ * Handles backups whose secrets bundle does not decrypt their Secrets. Such a backup holds etcd's data, but cannot restore the cluster alone.
+ * A marker file flags it for listings and schedules, which have no private key and never open a backup.
  */
 import { Readable } from 'node:stream';
 import { IchorError } from '../base/errors.ts';
@@ -24,7 +24,7 @@ export function missingKeyText(key: string): string {
   return `was saved with a secrets bundle that does not decrypt its Secrets: the bundle lacks the ${key}`;
 }
 
-/** Starts unlike the name of a backup, so that neither `CLUSTER-*` in a shell nor an earlier Ichor takes it for one. */
+/** The prefix keeps a shell's `CLUSTER-*` and older Ichor versions from mistaking the marker for a backup. */
 export function markerName(backup: string): string {
   return `missing-key.${backup}.json`;
 }
@@ -34,7 +34,7 @@ export function markMissingKey(place: BackupPlace, backup: string, missingKey: s
   return place.write(markerName(backup), Readable.from([Buffer.from(text)]));
 }
 
-/** Deletes the marker last, so that the backup never looks good. Resolves with false if the place retains the backup. */
+/** Deletes the marker last, so that the backup never appears usable. Resolves with false if the storage has locked the backup against deletion. */
 export async function removeBackup(
   place: BackupPlace,
   { name, isMissingKey }: { readonly name: string; readonly isMissingKey?: boolean },

@@ -1,4 +1,4 @@
-/** The names of backups. A snapshot holds no time, so lists and retention go by these. */
+/** File names of backups. A snapshot holds no timestamp, so listings and retention use the time in the name. */
 import { counted } from '../base/plural.ts';
 import { markerName } from './missing-key.ts';
 import type { BackupPlace, StoredFile } from './places/port.ts';
@@ -7,12 +7,12 @@ import type { BackupPlace, StoredFile } from './places/port.ts';
 export type BackupSource = 'ichor' | 'talos-backup' | 'automatic';
 
 export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
-  /** What `backup verify` and `restore` take. */
+  /** The path or URL to pass to `backup verify` and `restore`. */
   readonly location: string;
   readonly source: BackupSource;
   /** Milliseconds since the epoch. */
   readonly takenAt: number;
-  /** True if its secrets bundle is known not to decrypt it. Such a backup counts for no schedule, age or retention. */
+  /** True if the backup's secrets bundle is known not to decrypt its Secrets. Schedules, age checks and retention ignore such a backup. */
   readonly isMissingKey?: boolean;
 }
 
@@ -30,7 +30,10 @@ export function timeForName(time: number): string {
   return new Date(time).toISOString().slice(0, 19).replaceAll(':', '-');
 }
 
-/** Undefined for a name that neither Ichor nor talos-backup gives. Automatic copies name no cluster: each has a folder of its own. */
+/**
+ * Undefined unless the name has Ichor's or talos-backup's format. The names of automatic copies omit the cluster, since each cluster has its
+ * own folder.
+ */
 export function parseBackupName(
   name: string,
 ): { readonly cluster?: string; readonly source: BackupSource; readonly takenAt: number } | undefined {

@@ -1,6 +1,6 @@
 /**
- * What is kept of each page while a database streams by, so that its tree can be checked at the end: about 40 bytes for 4 KiB. Which pages
- * are in use is only known then, so every page that has a header is decoded, and a bad one is no error yet.
+ * Keeps a summary of each page of a streamed database (about 40 bytes per 4 KiB), so that the tree can be checked at the end. The pages in use
+ * are known only then, so every page with a header is decoded, and a malformed page is not yet an error.
  */
 import {
   parseBranch,
@@ -15,10 +15,10 @@ import {
 import type { Note } from './contents.ts';
 import { isRevisionEntry } from './etcd-entries.ts';
 
-/** Keys are kept as the number that their first eight bytes make. That keeps their order, and in the bucket `key` it is the revision. */
+/** A key is stored as its first eight bytes, read as a number. This preserves the order, and in the bucket `key` the number is the revision. */
 export interface Leaf {
   readonly kind: 'leaf';
-  /** Infinity and -Infinity when it is empty. */
+  /** An empty leaf has `first` Infinity and `last` -Infinity. */
   readonly first: number;
   readonly last: number;
   readonly holdsRevisions: boolean;
@@ -56,7 +56,7 @@ export class PageIndex {
   /** Nearly all pages are leaves without buckets and notes. Each has a row here: span, first key, last key, whether it holds revisions. */
   readonly #leaves: Float64Array;
   readonly #others = new Map<number, Page>();
-  /** Pages whose end has yet to come. They can overlap: a freed page keeps its header while its later parts are used again. */
+  /** Multi-page spans that are not yet fully read. They can overlap: a freed page keeps its header while its overflow pages are reused. */
   #open: OpenPage[] = [];
 
   readonly #note: TakeNote;
@@ -135,7 +135,7 @@ function leafOf(entries: readonly LeafEntry[] | undefined, note: TakeNote): Leaf
 function rootOf(value: Buffer, note: TakeNote): Bucket['root'] | undefined {
   const bucket = parseBucket(value);
   if (typeof bucket === 'number') return bucket;
-  // bbolt stores no bucket inline that has buckets itself.
+  // bbolt never inlines a bucket that has sub-buckets.
   return bucket?.some(({ isBucket }) => isBucket) === true ? undefined : leafOf(bucket, note);
 }
 

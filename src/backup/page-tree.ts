@@ -6,15 +6,15 @@ import type { BucketNote } from './contents.ts';
 import type { Leaf, Page, PageIndex } from './page-index.ts';
 
 export type TreeVerdict =
-  /** `revision`: that of the newest key; 0 when there is none. */
+  /** `revision` is the newest key's revision, or 0 if there are no keys. */
   | { readonly kind: 'whole'; readonly revision: number; readonly notes: readonly BucketNote[] }
   | { readonly kind: 'damaged'; readonly why: string };
 
 interface Visit {
   readonly at: number | Leaf;
-  /** Its path; empty for the list of buckets. */
+  /** The bucket's path; empty for the root bucket. */
   readonly bucket: string;
-  /** Bounds of its keys, from the branches above it. */
+  /** The key range that the parent branches allow. */
   readonly low: number;
   readonly high: number;
 }
@@ -23,7 +23,7 @@ const REVISIONS = '/key';
 const ANY_KEY = { low: -Infinity, high: Infinity };
 
 export function checkTree(index: PageIndex): TreeVerdict {
-  // bbolt does without the content of one meta page, but not without its header.
+  // bbolt tolerates invalid content in one meta page, but needs the headers of both.
   if ([0, 1].some((id) => index.get(id)?.kind !== 'meta')) return damaged('a meta page is missing');
   const buckets = new Set<string>();
   const used = new Uint8Array(index.meta.pageCount).fill(1, 0, 2);
@@ -55,7 +55,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
   return why === undefined ? { kind: 'whole', revision, notes } : damaged(why);
 }
 
-/** The page, marked as used; or why it cannot be. */
+/** Marks the page as used and returns it, or returns an error message. */
 function take(index: PageIndex, used: Uint8Array, id: number): Page | string {
   const page = index.get(id);
   if (page === undefined) return `page ${id} is missing or malformed`;
@@ -64,7 +64,7 @@ function take(index: PageIndex, used: Uint8Array, id: number): Page | string {
   return page;
 }
 
-/** Where the list is stored, each page is either in use or in the list. */
+/** If the free list is stored, each page must be either in use or listed as free. */
 function checkFreeList(index: PageIndex, used: Uint8Array): string | undefined {
   const { freeList } = index.meta;
   if (freeList === undefined) return undefined;
@@ -72,7 +72,7 @@ function checkFreeList(index: PageIndex, used: Uint8Array): string | undefined {
   if (typeof page === 'string') return page;
   if (page.kind !== 'free-list') return `page ${freeList} is not the list of free pages`;
   for (const id of page.ids) {
-    if (used[id] !== 0) return `page ${id} is listed as free, and is not`;
+    if (used[id] !== 0) return `page ${id} is listed as free, but is not free`;
     used[id] = 1;
   }
   const lost = used.indexOf(0);

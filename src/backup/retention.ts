@@ -1,4 +1,4 @@
-/** Which backups to keep: the newest of each of the last hours, days and weeks that have one. Periods are in UTC; a week begins on Monday. */
+/** Retention policy: keeps the newest backup per hour, day and week, for a given number of each. Periods are in UTC; a week begins on Monday. */
 
 export interface Retention {
   readonly hourly?: number | undefined;
@@ -15,8 +15,8 @@ const PERIOD_OF = {
 };
 
 /**
- * The rules that keep each backup; one that is not in the map may go. `backups` are newest first. Periods without a backup do not count, so
- * old backups do not expire while no new ones are made.
+ * Maps each retained backup to the rules that keep it; the others may be deleted. `backups` must be newest first. Periods without a backup do
+ * not count, so old backups do not expire while no new ones are taken.
  */
 export function retained<T extends { readonly takenAt: number }>(
   backups: readonly T[],

@@ -10,7 +10,7 @@ export interface DecryptionKey {
   readonly secret: string | undefined;
 }
 
-/** `untried`: one has that name, but a KMS holds it. */
+/** `untried`: a key of that name exists, but a KMS holds it. */
 export type KeyFit = 'decrypts' | 'untried' | 'differs' | 'missing';
 
 type Decrypt = (key: Buffer, data: Buffer, etcdKey: string) => Uint8Array;

@@ -15,7 +15,7 @@ export interface Trial {
   readonly program: string;
   readonly chunks: AsyncIterable<Uint8Array>;
   readonly snapshot: WholeSnapshot;
-  /** Their values are read. */
+  /** The etcd keys whose values to read. */
   readonly keys: readonly string[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -43,15 +43,15 @@ export async function tryInEtcd(trial: Trial): Promise<Served> {
   }
 }
 
-/** In memory where there is room for the database and etcd's log: the copy is not encrypted. */
+/** Prefers a folder in memory, if the database and etcd's log fit, because the copy is not encrypted. */
 async function scratchFolder(sizeBytes: number): Promise<string> {
   const room = await statfs(MEMORY_FOLDER).catch(() => undefined);
   return room !== undefined && room.bavail * room.bsize > 2 * sizeBytes + 2 ** 28 ? MEMORY_FOLDER : tmpdir();
 }
 
 /**
- * A new member has a new log, and etcd ignores its entries up to the index that the database names: it would never get ready. `etcdutl`
- * resets that index too, but is often not installed beside etcd.
+ * Zeroes the database's consistent index. A new member starts a new log, and etcd ignores log entries up to that index, so it would never
+ * become ready. `etcdutl` does the same, but is often not installed.
  */
 async function* withoutIndex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let rest = Buffer.alloc(0);
@@ -78,7 +78,7 @@ async function serve(folder: string, { program, keys, clock, signal }: Trial): P
     'quota-backend-bytes': String(2 ** 36),
   };
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  // No ETCD_… variable of the user may point it at a real cluster.
+  // The environment is empty, so that the user's ETCD_… variables cannot point etcd at a real cluster.
   const etcd = spawn(program, args, { env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
   let [log, hasEnded] = ['', false];
   etcd.stderr.on('data', (text: Buffer) => (log = `${log}${text.toString()}`.slice(-20_000)));
@@ -104,7 +104,7 @@ const range = z.object({
   kvs: z.array(z.object({ value: z.string() })).optional(),
 });
 
-/** By etcd's JSON gateway, which has bytes in base64. */
+/** Queries etcd's JSON gateway, which encodes bytes as base64. */
 async function ask(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
   const call = async (path: string, body?: object): Promise<unknown> => {
     const signal = timeoutSignal(30_000, stop);

@@ -1,6 +1,6 @@
 /**
- * Verifies an etcd database in one pass, as it streams by: length, checksum and structure. Talos does so only when it restores one, which is
- * after the wipe, and it ends a stream that broke off with status OK.
+ * Verifies a streamed etcd database in one pass: length, checksum and structure. Talos verifies only during a restore, which is after the
+ * wipe, and it reports status OK even for a truncated stream.
  */
 import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
@@ -17,7 +17,7 @@ export interface WholeSnapshot {
   readonly kind: 'whole';
   readonly sizeBytes: number;
   readonly hasChecksum: boolean;
-  /** Of the newest key. Of two databases of one cluster, the one with the higher revision is newer. */
+  /** The newest key's revision. Within one cluster, a higher revision means a newer database. */
   readonly revision: number;
   readonly contents: SnapshotContents;
 }
@@ -40,9 +40,9 @@ export async function verifySnapshot(
   return verifier.finish(origin);
 }
 
-/** Passes the chunks on, and throws after the last one unless the snapshot is whole. A store therefore never completes a bad one. */
+/** Passes the chunks through, and throws after the last one if the snapshot is damaged, so that a bad snapshot is never stored as complete. */
 export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
-  /** Of the node that sends it. */
+  /** The Talos version of the node that sends the snapshot. */
   readonly talos: string | undefined;
   readonly #chunks: AsyncIterable<Uint8Array>;
   readonly #origin: SnapshotOrigin;
@@ -78,7 +78,7 @@ class Verifier {
   readonly #hash = createHash('sha256');
   /** The last bytes are the checksum, if there is one, so they are not hashed yet. */
   #tail = Buffer.alloc(0);
-  /** Not yet a whole page, or not yet enough to find the meta pages. */
+  /** Buffered bytes: less than a page, or too few to find the meta pages. */
   #rest = Buffer.alloc(0);
   #sizeBytes = 0;
   #nextPage = 0;
@@ -91,7 +91,7 @@ class Verifier {
 
   add(chunk: Uint8Array): void {
     this.#sizeBytes += chunk.length;
-    // A copy: the source may use its buffer again.
+    // Copy the chunk, since the source may reuse its buffer.
     const bytes = Buffer.concat([this.#tail, chunk]);
     this.#hash.update(bytes.subarray(0, -CHECKSUM_BYTES));
     this.#tail = bytes.subarray(-CHECKSUM_BYTES);
@@ -108,7 +108,7 @@ class Verifier {
       return unusable(
         this.#head?.hasMagic === true ? 'is damaged: it has no valid meta page' : 'is not an etcd database',
       );
-    // As etcd tells it.
+    // etcd detects a checksum the same way.
     const hasChecksum = sizeBytes % 512 === CHECKSUM_BYTES;
     const wanted =
       index.meta.pageCount * index.meta.pageSize + (hasChecksum || origin === 'stream' ? CHECKSUM_BYTES : 0);

@@ -13,7 +13,7 @@ export interface BackupSettings extends Pick<Packing, 'cluster' | 'project' | 'f
   readonly now: number;
   /** The file's name for a time, to the second. */
   readonly nameAt: (takenAt: number) => string;
-  /** Empty for a backup in the clear. */
+  /** Empty for an unencrypted backup. */
   readonly recipients: readonly string[];
   readonly signal: AbortSignal;
 }
@@ -21,7 +21,7 @@ export interface BackupSettings extends Pick<Packing, 'cluster' | 'project' | 'f
 export interface TakenBackup {
   readonly location: string;
   readonly sizeBytes: number;
-  /** Empty where it is not encrypted. */
+  /** Empty if the backup is not encrypted. */
   readonly recipients: readonly string[];
   readonly manifest: BackupManifest;
 }
@@ -29,7 +29,7 @@ export interface TakenBackup {
 /** Resolves when the stored file has been read back, and equals what was sent. After a failure it can be called with another snapshot. */
 export type BackupWriter = (snapshot: AsyncIterable<Uint8Array>) => Promise<TakenBackup>;
 
-/** Lists the place to choose a free name, so a wrong bucket or access key fails here, before a snapshot is requested. */
+/** Lists the storage to choose an unused name, so a wrong bucket or access key fails here, before a snapshot is requested. */
 export async function openBackupWriter(settings: BackupSettings): Promise<BackupWriter> {
   const { place, recipients, signal } = settings;
   const { name, takenAt } = await chooseName(settings);
@@ -41,7 +41,7 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
       takenAt,
       async onManifest(made) {
         manifest = made;
-        // The marker is stored before the backup is complete, so a killed run leaves none that only looks good.
+        // Store the marker before the backup completes, so that a killed run cannot leave a bad backup unmarked.
         if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
       },
     });

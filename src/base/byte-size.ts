@@ -11,14 +11,14 @@ function tenths(bytes: bigint, unit: bigint): string {
   return `${sign}${value / 10n}.${value % 10n}`;
 }
 
-/** For files, databases and disks: `12 kB`, `3.4 MB`, `275 GB`. */
+/** Formats the size of a file, database or disk: `12 kB`, `3.4 MB`, `275 GB`. */
 export function decimalSize(bytes: number): string {
   if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
   const [value, unit] = bytes < 1e9 ? [bytes / 1e6, 'MB'] : [bytes / 1e9, 'GB'];
   return `${value.toFixed(value < 100 ? 1 : 0)} ${unit}`;
 }
 
-/** For memory and limits: `512 MiB`, `7.5 GiB`. */
+/** Formats an amount of memory or a limit: `512 MiB`, `7.5 GiB`. */
 export function binarySize(bytes: number): string {
   const [value, unit] = bytes < 2 ** 30 ? [bytes / 2 ** 20, 'MiB'] : [bytes / 2 ** 30, 'GiB'];
   return `${Number(value.toFixed(value < 10 || unit === 'GiB' ? 1 : 0))} ${unit}`;

@@ -7,7 +7,7 @@ export function renderDuration(ms: number): string {
   return `${Math.floor(seconds / 3600)} h ${String(Math.floor((seconds % 3600) / 60)).padStart(2, '0')} min`;
 }
 
-/** For estimates, no more exact than they are: `30 seconds`, `8 minutes`, `45 minutes`, `2.5 hours`. */
+/** Formats an estimate, coarsely rounded: `30 seconds`, `8 minutes`, `45 minutes`, `2.5 hours`. */
 export function roughDuration(ms: number): string {
   const count = (number: number, unit: string): string => counted(number, unit);
   const minutes = ms / 60_000;

@@ -3,7 +3,7 @@
  * errors into these; the command line and the HTTP server turn codes into exit codes and statuses.
  */
 
-/** A place in a person's file. Lines and columns count from 1. */
+/** A position in a user's file. Lines and columns count from 1. */
 export interface SourcePosition {
   readonly file: string;
   readonly line: number;
@@ -70,7 +70,7 @@ export class IchorError extends Error {
   }
 }
 
-/** Another run changes the cluster. Nothing is wrong with this one, and it can be repeated later. */
+/** Another run is changing the cluster. This run can be retried later. */
 export class BusyError extends IchorError {
   constructor(message: string, options: IchorErrorOptions) {
     super('refused', message, options);
@@ -82,7 +82,7 @@ export function messageOf(reason: unknown): string {
   return reason instanceof Error ? reason.message : String(reason);
 }
 
-/** For the end of an exhaustive `switch`: the compiler proves that it is never reached. */
+/** Ends an exhaustive `switch`: the compiler proves that the call is unreachable. */
 export function assertNever(value: never): never {
   throw new IchorError('internal', `unexpected value: ${JSON.stringify(value)}`);
 }

@@ -1,4 +1,4 @@
-/** A lock between processes: a file that only one can create, with its owner in it. A lock whose owner is gone is taken over. */
+/** An inter-process lock: an exclusively created file that names its owner. A lock whose owner has died is taken over. */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -16,11 +16,14 @@ export interface LockOwner {
 }
 
 export type FileLock =
-  /** More than one `release` does no harm. */
+  /** `release` is idempotent. */
   | { readonly kind: 'held'; readonly release: () => Promise<void> }
   | { readonly kind: 'taken'; readonly owner: LockOwner };
 
-/** The folder must exist. Does not wait. `isReused`: another process of this computer has the number of the owner. `isOfLinux`: the owner ran on Linux. */
+/**
+ * Tries to take the lock without waiting. The folder must exist. `isReused`: another local process now has the owner's pid. `isOfLinux`: the
+ * owner ran on Linux.
+ */
 export async function tryFileLock(
   path: string,
   owner: LockOwner,
@@ -38,7 +41,7 @@ export async function tryFileLock(
       return { kind: 'taken', owner: other };
     await setAside(path, present);
   }
-  throw new IchorError('refused', `the lock ${path} changes hands all the time`, {
+  throw new IchorError('refused', `the lock ${path} keeps changing its owner`, {
     hint: 'Are several runs being started at once? Try again.',
   });
 }
@@ -48,7 +51,7 @@ export function isProcessAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (reason) {
-    // Somebody else's process is alive as well.
+    // EPERM means that the process exists but belongs to another user.
     return codeOf(reason) === 'EPERM';
   }
 }
@@ -56,18 +59,18 @@ export function isProcessAlive(pid: number): boolean {
 interface Entry extends LockOwner {
   /** Absent in locks of earlier versions. */
   readonly v?: 1;
-  /** One process may want the same lock twice. Absent in locks of earlier versions. */
+  /** Distinguishes two attempts by the same process. Absent in locks of earlier versions. */
   readonly id?: string;
-  /** Absent also where the system does not say. */
+  /** The result of `markOf`. Absent in locks of earlier versions, and on systems other than Linux. */
   readonly process?: string;
 }
 
-/** Tells a process from a later one with its number: the boot, and the moment in it at which the process began (proc(5)). Linux only. */
+/** Identifies a process despite pid reuse, by boot id and start time (proc(5)). Linux only. */
 function markOf(pid: number): string | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The name of the program, in brackets, may hold anything.
+    // The program name, in parentheses, may contain any character.
     const start = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
     return start === undefined ? undefined : `${boot} ${start}`;
   } catch {
@@ -75,7 +78,7 @@ function markOf(pid: number): string | undefined {
   }
 }
 
-/** Written to a file beside it, which is then linked: nobody may find a lock without its owner. */
+/** Writes a temporary file and hard-links it, so that the lock file is never seen without its owner. */
 async function create(path: string, own: Entry): Promise<boolean> {
   const draft = `${path}.${own.id}`;
   await writeFile(draft, JSON.stringify(own), { mode: 0o600 });
@@ -103,12 +106,15 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   if (isEntry(value)) return value;
   // Earlier versions wrote the process id alone into the locks of downloads.
   if (typeof value === 'number') return { pid: value, host: '', since: 0, command: 'ichor' };
-  throw new IchorError('invalid-input', `${path} is no lock of this version of Ichor`, {
+  throw new IchorError('invalid-input', `${path} is not a lock file of this version of Ichor`, {
     hint: 'If no other run is going on, delete it.',
   });
 }
 
-/** Moved away first, so that of two who find the same dead owner only one removes it, and never a lock that was taken meanwhile. */
+/**
+ * Removes a dead owner's lock. The file is renamed first, so that only one of two competing processes removes it, and a lock that was taken
+ * meanwhile can be put back.
+ */
 async function setAside(path: string, dead: Entry): Promise<void> {
   const aside = `${path}.dead.${randomUUID()}`;
   try {

@@ -1,7 +1,10 @@
-/** What the system says of a file, in words for people. */
+/** Readable messages for file system errors. */
 import { messageOf } from './errors.ts';
 
-/** What the system says of a path that a person gave: not there, a folder, in the way, not allowed. Reading a folder names no path. */
+/**
+ * True for a common file system error, such as a missing file or denied access. `path` is not required, since the error from reading a folder
+ * has none.
+ */
 export function isFileTrouble(reason: unknown): reason is Error & { readonly code: string } {
   return (
     reason instanceof Error &&
@@ -12,7 +15,7 @@ export function isFileTrouble(reason: unknown): reason is Error & { readonly cod
   );
 }
 
-/** Behind a path that is named already: `there is no such file or folder`. */
+/** The reason to print after a path: `there is no such file or folder`. */
 export function whyFile(reason: unknown): string {
   return isFileTrouble(reason) ? (FILE_TROUBLES[reason.code] ?? reason.message) : messageOf(reason);
 }
@@ -24,10 +27,10 @@ const FILE_TROUBLES: Readonly<Record<string, string>> = {
   EEXIST: 'this exists already',
   EACCES: 'you are not allowed to read or write this',
   EPERM: 'the system does not allow this',
-  EROFS: 'this file system can only be read',
+  EROFS: 'this file system is read-only',
   ENOSPC: 'no space is left there',
   EFBIG: 'the file would be larger than the system allows',
   ENAMETOOLONG: 'this name is too long',
-  ELOOP: 'these links go in a circle',
+  ELOOP: 'the symbolic links form a loop',
   ENXIO: 'nothing can be read here: it is a socket, or its device is gone',
 };

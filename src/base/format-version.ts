@@ -18,7 +18,7 @@ export function refuseNewerFormat(stored: unknown, name: string, newest: number)
   );
 }
 
-/** For a reader that goes on without what it could not read: data of a newer Ichor still ends the work. */
+/** A catch handler that ignores every error except `NewerFormatError`. */
 export function unlessNewer(reason: unknown): undefined {
   if (reason instanceof NewerFormatError) throw reason;
   return undefined;

@@ -8,7 +8,7 @@ import type { Client, Dispatcher } from 'undici';
 export interface HttpServer {
   /** The value of the Host header. */
   readonly authority: string;
-  /** `signal` aborts only the attempt. */
+  /** `signal` aborts the connection attempt, but not an established connection. */
   connect(signal: AbortSignal): Promise<Socket>;
   /** Default: one connection for each request. */
   readonly keepsAlive?: boolean;
@@ -19,7 +19,7 @@ export interface HttpCall {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
-  /** A longer response loses its beginning. */
+  /** A longer response is truncated to about its last `keptBytes` bytes. */
   readonly keptBytes?: number;
   /** Called for the headers, and for each chunk of the body. */
   readonly onData?: () => void;
@@ -112,7 +112,7 @@ function exchange(client: Dispatcher, call: HttpCall, reset: boolean): Promise<H
     client.dispatch(
       { method, path, headers, body, reset, idempotent: false },
       {
-        // undici recognizes this form of handler by this method.
+        // undici detects the handler's API version by the presence of this method.
         onRequestStart: () => undefined,
         onResponseStart(_, status, received, reason = '') {
           head = {

@@ -13,7 +13,7 @@ function outcomeOf(read: () => unknown): unknown {
 
 it.each([
   ['{\n  "a": [1,\n  ]\n}', 2, 10, 'a comma too many'],
-  ['{\n  # why\n  "a": 1\n}', 2, 3, 'no value, key or bracket'],
+  ['{\n  # why\n  "a": 1\n}', 2, 3, 'expected a value, key or bracket'],
   ['{ "a": 1\n  "b": 2 }', 2, 3, 'expected a comma'],
   ['{ "token": "hunter2\n}', 1, 12, 'not closed'],
   ['{ "a": 1', 1, 9, 'ends too early'],

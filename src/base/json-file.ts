@@ -1,7 +1,7 @@
-/** Reads JSON that a person has written or a tool has saved. An error names the place, never the text: secrets may be in it. */
+/** Reads JSON files from users and tools. An error gives the position but never quotes the text, which may contain secrets. */
 import { IchorError, type SourcePosition } from './errors.ts';
 
-/** No file of ours or of a tool that we read comes near it; deeper values would overflow the stack of whatever walks them. */
+/** The nesting limit. Real files stay far below it; deeper values could overflow the stack of recursive code. */
 const DEEPEST = 200;
 
 export function parseJsonFile(text: string, file: string, hint: string): unknown {
@@ -20,7 +20,7 @@ interface Mistake {
 
 type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma' | 'end';
 
-/** Node.js names no position for some mistakes, and quotes the text for others. */
+/** Finds the first syntax error. `JSON.parse` gives no position for some errors, and quotes the text for others. */
 function firstMistake(text: string): Mistake | undefined {
   const token = /[ \t\r\n]*(?:([[\]{}:,]|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|")|$)/y;
   const open: string[] = [];
@@ -29,7 +29,7 @@ function firstMistake(text: string): Mistake | undefined {
     token.lastIndex = at;
     const match = token.exec(text);
     if (match === null)
-      return { offset: at + text.slice(at).search(/[^ \t\r\n]/), what: 'this is no value, key or bracket' };
+      return { offset: at + text.slice(at).search(/[^ \t\r\n]/), what: 'expected a value, key or bracket' };
     const [whole, word = ''] = match;
     const offset = at + whole.length - word.length;
     if (word === '') return expected === 'end' ? undefined : { offset, what: 'it ends too early' };
@@ -55,7 +55,7 @@ const NAMES: Readonly<Record<Expected, string>> = {
   end: 'the end',
 };
 
-/** Undefined when the word cannot stand here. `open` holds the closing brackets that are still due. */
+/** The parser state after a token; undefined if the token is not allowed here. `open` is the stack of expected closing brackets. */
 function after(expected: Expected, word: string, open: string[]): Expected | undefined {
   const done = (): Expected => (open.length === 0 ? 'end' : 'comma');
   if (word === open.at(-1) && (expected === 'comma' || expected.startsWith('first'))) {

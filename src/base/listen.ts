@@ -8,7 +8,7 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** Gives the port, which is the system's choice where 0 was asked for. */
+/** Resolves with the bound port, which the system chooses if `port` is 0. */
 export async function startListening(server: Server, { host, port }: ListenAddress): Promise<number> {
   server.listen(port, host);
   try {
@@ -17,8 +17,7 @@ export async function startListening(server: Server, { host, port }: ListenAddre
     const code = reason instanceof Error && 'code' in reason ? String(reason.code) : '';
     throw new IchorError('failed', `cannot listen at ${hostAndPort(host, port)}: ${code}`, {
       cause: reason,
-      hint:
-        code === 'EADDRINUSE' ? 'Something else listens there: take another port.' : 'Take an address of this machine.',
+      hint: code === 'EADDRINUSE' ? 'The port is in use. Choose another one.' : 'Use an address of this machine.',
     });
   }
   const address = server.address();

@@ -1,6 +1,6 @@
 import { isRecord, type Fields } from './record.ts';
 
-/** Maps merge; anything else is the second one's. */
+/** Merges maps recursively. For any other value, `over` wins. */
 export function merge(base: Fields, over: Fields): Fields {
   const entries = Object.entries(over).map(([key, value]) => {
     const under = base[key];

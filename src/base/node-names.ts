@@ -1,13 +1,13 @@
-/** Names of many nodes in little room. */
+/** Formats lists of node names compactly. */
 
-/** Fewer names than these make no range. */
+/** The minimum number of names for a range. */
 const FEW = 3;
 const SHORT_LIST = 22;
 const MOST_WORDS = 6;
 
 /**
- * `cp-2 cp-3 cp-1`, `w-[1-40,42]`, or `all 5 nodes` if they are all of `total`. The order of a short list is kept, since it may be the order of
- * their turns.
+ * Returns `cp-2 cp-3 cp-1`, `w-[1-40,42]`, or `all 5 nodes` if the count equals `total`. A short list keeps its order, which may be the
+ * rollout order.
  */
 export function nodeNames(names: readonly string[], total?: number): string {
   if (names.length === total && total > FEW) return `all ${total} nodes`;

@@ -1,10 +1,10 @@
-/** Asks for a value when it is first needed, and remembers the answer; a failure too. */
+/** Computes a value on first use and caches it, even if it is a promise that rejects. */
 export function once<T extends object>(make: () => T): () => T {
   let made: T | undefined;
   return () => (made ??= make());
 }
 
-/** The same, by key. */
+/** Like `once`, with one value per key. */
 export function onceFor<K, T>(made: Map<K, Promise<T>>, key: K, make: () => Promise<T>): Promise<T> {
   const known = made.get(key);
   if (known !== undefined) return known;
@@ -13,7 +13,7 @@ export function onceFor<K, T>(made: Map<K, Promise<T>>, key: K, make: () => Prom
   return value;
 }
 
-/** Makes each value once for its key, and keeps the `limit` newest. Callers share a value, so nobody may change it. */
+/** Caches one value per key, and keeps the `limit` newest. Values are shared, so callers must not modify them. */
 export function createMemo<T>(limit: number): (key: string, make: () => T) => T {
   const known = new Map<string, { readonly value: T }>();
   return (key, make) => {

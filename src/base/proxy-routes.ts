@@ -1,6 +1,6 @@
 /**
- * Chooses between the direct way and the proxy for the APIs of a cluster. `HTTPS_PROXY` is often set only for downloads, so the direct
- * way gets a head start. `ICHOR_PROXY` leaves no choice.
+ * Chooses between a direct connection and the proxy for a cluster's APIs. `HTTPS_PROXY` is often set only for downloads, so the direct attempt
+ * gets a head start. `ICHOR_PROXY` forces the route.
  */
 import type { Socket } from 'node:net';
 import { IchorError, messageOf } from './errors.ts';
@@ -15,7 +15,10 @@ const HEAD_START_MS = 250;
 /** How long the direct attempt goes on once the proxy has answered. It is less than a call's deadline, so that the error names the proxy. */
 const GRACE_MS = 2_250;
 
-/** Neither way has led to the address. `cause` is the error of the direct attempt, unless the proxy is known to be the way. */
+/**
+ * The address was reached neither directly nor through the proxy. `cause` is the direct attempt's error, unless the proxy is known to be the
+ * right route.
+ */
 export class ProxyError extends IchorError {
   /** A clause that names the proxy and its answer. */
   readonly why: string;
@@ -52,7 +55,10 @@ interface RouteParts {
 
 class Routes implements ProxyRoutes {
   readonly #parts: RouteParts;
-  /** Where a neighbour answers directly, the proxy is not asked: it would get each address of a scan, and each node that reboots. */
+  /**
+   * Networks in which a host has answered directly. They bypass the proxy, which would otherwise be asked for every scanned address and every
+   * rebooting node.
+   */
   readonly #directNetworks = new Set<string>();
   /** The proxy's URL, by address. */
   readonly #tunnelled = new Map<string, string>();
@@ -104,7 +110,8 @@ class Routes implements ProxyRoutes {
         const cancel = clock.setTimer(ms, () => resolve(undefined));
         void direct.finally(cancel).then(resolve, resolve);
       });
-    // Some proxies accept every tunnel and then close it. A slow direct attempt goes on, so that the next connection knows better.
+    // Some proxies accept every tunnel and then close it. So a slow direct attempt continues, and if it succeeds, the next connection is
+    // direct.
     const tunnel = afterDirectOr(HEAD_START_MS)
       .then(() => this.#tunnel(address, tunnelEnd.signal))
       .finally(() => void afterDirectOr(GRACE_MS).then(() => directEnd.abort()));
@@ -127,7 +134,7 @@ class Routes implements ProxyRoutes {
   }
 }
 
-/** The /24 of an IPv4 address, else the host; with the port, since firewalls go by ports. */
+/** A key of the port and the /24 (or the host, if not IPv4). The port is included because firewalls filter by port. */
 function networkOf({ host, port }: SocketAddress): string {
   return `${host.replace(/^(\d+\.\d+\.\d+)\.\d+$/, '$1')} ${port}`;
 }

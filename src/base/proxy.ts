@@ -18,7 +18,7 @@ const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1'];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** For downloads, which do not go through SOCKS. */
+/** Chooses the proxy for downloads. SOCKS proxies are ignored. */
 export function proxiesOf(env: Environment): ProxyFor {
   return (target) => {
     const name = target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
@@ -27,7 +27,7 @@ export function proxiesOf(env: Environment): ProxyFor {
   };
 }
 
-/** Empty if it is set neither in upper nor in lower case. */
+/** Reads the variable in upper or lower case. Empty if neither is set. */
 export function proxyVariable(env: Environment, name: string): string {
   return (env[name] || env[name.toLowerCase()] || '').trim();
 }
@@ -40,7 +40,10 @@ export function isExempt(env: Environment, target: URL): boolean {
   return [...ALWAYS_DIRECT, ...listed].some((entry) => matches(entry, target));
 }
 
-/** An entry is `*`, a subnet, an address, a domain with its subdomains, or `.domain` for these alone. All but a subnet may have a port. */
+/**
+ * An entry is `*`, a subnet, an address, a domain with its subdomains, or `.domain` for subdomains only. Addresses and domains may have a
+ * port.
+ */
 function matches(entry: string, target: URL): boolean {
   if (entry === '*') return true;
   const host = target.hostname.replace(/^\[|\]$/g, '');
@@ -69,7 +72,7 @@ export function parseProxy(name: string, value: string): HttpProxy {
       hint: 'Write it as http://HOST:PORT, or list the host in NO_PROXY.',
     });
   if (url.username === '' && url.password === '') return { origin: url.origin };
-  // Byte by byte: the URL has encoded all that is not ASCII, and a password may hold a lone `%`.
+  // Decode byte by byte: `URL` has percent-encoded all non-ASCII characters, and a password may contain a lone `%`.
   const login = `${url.username}:${url.password}`.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
     String.fromCodePoint(Number.parseInt(hex, 16)),
   );

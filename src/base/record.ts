@@ -1,4 +1,4 @@
-/** Plain objects of which nothing is known yet: parsed JSON or YAML. */
+/** Helpers for untyped objects, such as parsed JSON or YAML. */
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -10,7 +10,7 @@ export function isRecord(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Empty text counts as absent: Talos leaves empty fields out or prints them empty, by version. */
+/** An empty string counts as absent: depending on its version, Talos omits empty fields or prints them empty. */
 export function textField(fields: Fields, key: string): string | undefined {
   const value = fields[key];
   return typeof value === 'string' && value !== '' ? value : undefined;
@@ -21,7 +21,7 @@ export function listField(fields: Fields, key: string): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** `{key: value}` when there is one: for building objects under exactOptionalPropertyTypes. */
+/** Returns `{key: value}`, or `{}` if the value is undefined. Helps to build objects under exactOptionalPropertyTypes. */
 export function optional<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
   const result: { [P in K]?: V } = {};
   if (value !== undefined) result[key] = value;

@@ -1,6 +1,6 @@
-/** Names of files, machines and values in the commands that are printed for people to copy. */
+/** Shell quoting for commands that are printed for users to copy. */
 
-/** One word for a POSIX shell: unchanged where the shell reads nothing into it, else in single quotes. */
+/** Single-quotes the text for a POSIX shell if it contains special characters. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

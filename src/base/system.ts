@@ -1,10 +1,10 @@
 /**
- * The outside world that pure code must not reach for: time and randomness. They come in as arguments at the top, so that
- * tests run on a virtual clock and a simulated world may run at many times the speed of the real one.
+ * Time and randomness, which pure code must not access directly. They are injected at the top, so that tests run on a virtual clock and a
+ * simulation can run faster than real time.
  */
 import { setMaxListeners } from 'node:events';
 
-/** Time of the world that is operated on. All durations are in milliseconds of that world. */
+/** A real or simulated clock. All durations are in milliseconds of this clock. */
 export interface Clock {
   /** The time of day, in milliseconds since the epoch. It jumps when the system's clock is set, so durations use `monotonic`. */
   now(): number;
@@ -12,7 +12,7 @@ export interface Clock {
   monotonic?(): number;
   /** Calls back once after `ms`; returns the function that cancels it. Does not keep the process alive by itself once cancelled. */
   setTimer(ms: number, callback: () => void): () => void;
-  /** Time does not pass while work is done: no deadline passes because the computer is slow. */
+  /** True if time stands still during computation, so that a slow computer cannot cause a timeout. */
   readonly waitsForWork?: boolean;
 }
 
@@ -23,14 +23,14 @@ export interface Random {
 
 export const systemRandom: Random = { bytes: randomBytes };
 
-/** What `getRandomValues` gives at once (Web Cryptography API, `QuotaExceededError`). */
+/** The most bytes that one `getRandomValues` call returns (Web Cryptography API, `QuotaExceededError`). */
 const QUOTA = 65_536;
 
-/** `node:crypto` is loaded when it is needed: it would cost every start of the program. */
+/** `node:crypto` is loaded lazily to keep startup fast. */
 function randomBytes(length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   if (Object.hasOwn(process, 'getBuiltinModule')) return process.getBuiltinModule('node:crypto').randomFillSync(bytes);
-  // Node.js 21 and 22 before 22.3.
+  // Fallback for Node.js 21, and 22 before 22.3.
   for (let from = 0; from < length; from += QUOTA) crypto.getRandomValues(bytes.subarray(from, from + QUOTA));
   return bytes;
 }
@@ -40,7 +40,7 @@ export function monotonic(clock: Clock): number {
   return clock.monotonic?.() ?? clock.now();
 }
 
-/** This computer's clock. It dates what other programs judge by real time even in a simulation, such as certificates and files. */
+/** This computer's clock. Even a simulation uses it for certificates and files, which other programs check against real time. */
 export const wallClock: Clock & { date(): Date } = {
   now: () => Date.now(),
   date: () => new Date(),
@@ -79,7 +79,7 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
-/** Thrown as the reason of a signal made by `withDeadline` when time ran out, as opposed to the caller having stopped. */
+/** The abort reason of a `withDeadline` signal that timed out, as opposed to one that the caller cancelled. */
 export class DeadlineExceeded extends Error {
   override readonly name = 'DeadlineExceeded';
 }

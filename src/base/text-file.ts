@@ -1,14 +1,11 @@
-/**
- * Reads files that people save, and turns their bytes into text; no other module does. A file that is no text is refused with a message
- * about what it is instead.
- */
+/** The only module that reads users' files and decodes them as text. A file that is not text is refused with a message that says what it is. */
 import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { IchorError } from './errors.ts';
 
-/** A thousand nodes are half a megabyte. */
+/** The size limit. For scale, a cluster file with a thousand nodes has half a megabyte. */
 const MAX_TEXT_BYTES = 16 * 1024 * 1024;
 
-/** A pipe that nobody has opened for writing by then is a mistake. One with a writer may have to wait for a key server first. */
+/** Timeouts for reading a pipe: short if it has no writer, longer if it has one, since the writer may be waiting for a key server. */
 const NO_WRITER_MS = 500;
 const SILENT_WRITER_MS = 10_000;
 const PAUSE_MS = 10;
@@ -67,7 +64,7 @@ export async function readTextStream(
 
 const IS_IT = 'Is that the file you mean?';
 
-/** Undefined when there is more than may be read. */
+/** Undefined if the input exceeds `maxBytes`. */
 function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: number): Uint8Array | undefined {
   const chunks: Buffer[] = [];
   let [total, waitedMs] = [0, 0];
@@ -76,7 +73,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
     const count = readSome(handle, chunk);
     if (count === 0 && !(isPipe && total === 0 && waitedMs < NO_WRITER_MS)) break;
     if (count === undefined && waitedMs >= SILENT_WRITER_MS)
-      throw notText(named, `is a pipe through which nothing came for ${SILENT_WRITER_MS / 1000} seconds`, PIPE_HINT);
+      throw notText(named, `is a pipe that delivered no data for ${SILENT_WRITER_MS / 1000} seconds`, PIPE_HINT);
     if (count === undefined || count === 0) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
       waitedMs += PAUSE_MS;
@@ -92,7 +89,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
   return Buffer.concat(chunks);
 }
 
-const PIPE_HINT = 'Start what writes to it first, or name a file.';
+const PIPE_HINT = 'Start the program that writes to the pipe first, or name a file.';
 
 /** Undefined when there is a writer that has not written anything yet. */
 function readSome(handle: number, chunk: Buffer): number | undefined {
@@ -105,8 +102,8 @@ function readSome(handle: number, chunk: Buffer): number | undefined {
 }
 
 /**
- * Reads UTF-8 and UTF-16, with a byte order mark or without; line ends of an old Mac are converted. A legacy code page cannot be recognised
- * for certain: it is refused with the line that shows it.
+ * Decodes UTF-8 and UTF-16, with or without a byte order mark, and converts CR line endings. A legacy code page cannot be detected reliably,
+ * so it is refused with the number of the first invalid line.
  */
 export function decodeText(bytes: Uint8Array, named: string): string {
   const encoding = encodingOf(bytes);
@@ -128,7 +125,7 @@ const SAVE_AS = 'Save it as UTF-8.';
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32';
 
-/** By the mark, else by the position of the zero bytes in an ASCII character at the beginning (YAML 1.2.2, section 5.2). */
+/** Detects the encoding by the byte order mark, or else by the zero bytes of a leading ASCII character (YAML 1.2.2, section 5.2). */
 function encodingOf([a = 1, b = 1, c = 1, d = 1]: Uint8Array): Encoding {
   if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? 'utf-32' : 'utf-16le';
   if (a === 0xfe && b === 0xff) return 'utf-16be';
@@ -159,7 +156,7 @@ function notText(named: string, what: string, hint: string): IchorError {
   return new IchorError('invalid-input', `${named} ${what}`, { hint });
 }
 
-/** False also where the path cannot be looked at: reading it as a file then says why. */
+/** Also false if `stat` fails. Reading the path as a file then reports the reason. */
 export function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();

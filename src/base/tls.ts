@@ -17,7 +17,7 @@ export interface TlsServer {
   };
 }
 
-/** Destroys the socket if it fails. */
+/** Destroys the socket if the handshake or the verification fails. */
 export async function startTls(
   plain: Socket,
   { host, options, trust }: TlsServer,

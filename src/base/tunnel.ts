@@ -7,7 +7,7 @@ import { parseProxy, type HttpProxy } from './proxy.ts';
 import { socketKey, type SocketAddress } from './world.ts';
 
 export interface TunnelProxy {
-  /** With its login: never print it. */
+  /** Includes the credentials: never print it. */
   readonly url: string;
   readonly origin: string;
   open(target: SocketAddress, signal: AbortSignal): Promise<Socket>;
@@ -32,7 +32,7 @@ export function tunnelProxy(name: string, value: string): TunnelProxy {
   return { url, origin: proxy.origin, open: (target, signal) => throughHttp(proxy, target, signal) };
 }
 
-/** `signal` ends only the attempt. */
+/** `signal` aborts the connection attempt, but not an established connection. */
 export async function connectDirectly({ host, port }: SocketAddress, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, noDelay: true }).on('error', () => undefined);
   try {
@@ -56,7 +56,7 @@ async function throughHttp(proxy: HttpProxy, { host, port }: SocketAddress, sign
     host: path,
     ...(proxy.authorization !== undefined && { 'proxy-authorization': proxy.authorization }),
   };
-  // Node would take the name in `host` for that of the proxy.
+  // Without `servername`, Node would use the Host header as the proxy's TLS name.
   const servername = isIP(hostOf(url)) === 0 ? url.hostname : '';
   const sent = request(url, { method: 'CONNECT', path, headers, servername, agent: false }).on(
     'error',

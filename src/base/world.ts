@@ -1,7 +1,7 @@
 /**
- * The world file: how a command finds the machines of a simulation instead of those of the real network. It maps
- * `address:port` as the spec knows it to the socket that the simulator really listens on, and carries the speed of time. Only the
- * dialled socket changes: names and addresses that certificates are checked against stay those of the spec.
+ * The world file directs a command to simulated machines instead of the real network. It maps each `address:port` of the spec to the
+ * simulator's socket, and gives the simulation's speed. Only the dialled socket changes: certificates are still checked against the spec's
+ * names and addresses.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
@@ -15,29 +15,29 @@ export interface SocketAddress {
 
 export interface World {
   readonly v: 1;
-  /** How many times faster than the wall clock the world lives; every wait and deadline is divided by it. */
+  /** The simulation's speed relative to the wall clock. Every wait and deadline is divided by it. */
   readonly speed: number;
   /** Process id of the simulator, for messages. */
   readonly pid: number;
   /** `10.0.4.101:50000` (IPv6 in brackets) → the loopback socket behind it at this moment. */
   readonly sockets: Readonly<Record<string, SocketAddress>>;
   /**
-   * Certificates of simulated services whose real ones nobody can show: SHA-256 by the same keys, in lower-case hexadecimal. They are
-   * pinned in the place of what the spec says.
+   * Certificate fingerprints of simulated services (SHA-256, lower-case hexadecimal), keyed like `sockets`. They replace the spec's pins,
+   * since the simulator cannot present the real certificates.
    */
   readonly fingerprints?: Readonly<Record<string, string>>;
-  /** Tells the time of the simulation and waits for those who ask; absent in files of older versions. */
+  /** The simulation's clock server, which serves the time and timers. Absent in files of older versions. */
   readonly clock?: SocketAddress;
-  /** Where all Image Factories of the simulation answer, in plain HTTP; files of earlier versions have none. */
+  /** The plain HTTP socket of all simulated Image Factories. Absent in files of older versions. */
   readonly factory?: SocketAddress;
 }
 
-/** Where a connection for `host:port` really goes; undefined when nothing can be there. */
+/** Maps `host:port` to the socket to connect to; undefined if there is none. */
 export interface Dialer {
   dial(host: string, port: number): SocketAddress | undefined;
-  /** Present where a proxy is set. Clients then take their TCP connection to the dialled address from it. */
+  /** Present if a proxy is configured. Clients must then open their TCP connections through it. */
   readonly proxies?: ProxyRoutes;
-  /** The addresses of a DNS name; none if it has none. Only the real network has it. */
+  /** Resolves a DNS name; empty if the lookup fails. Absent in a simulation. */
   readonly resolve?: (name: string) => Promise<readonly string[]>;
 }
 
@@ -50,10 +50,10 @@ export interface ProxyRoutes {
 
 /** Under this name the world file lists the socket of all simulated BMCs and plugs. */
 export const SIMULATED_POWER = { host: 'power.invalid', port: 80 } as const;
-/** They all take this login, and get no real one. */
+/** The login of all simulated BMCs and plugs. Real credentials are never sent to them. */
 export const SIMULATED_LOGIN = { username: 'admin', password: 'simulated' } as const;
 
-/** The real network: every address is itself. */
+/** The real network: addresses are dialled unchanged. */
 export const directDialer: Dialer = {
   dial: (host, port) => ({ host, port }),
   async resolve(name) {
@@ -83,12 +83,12 @@ export function parseWorld(text: string, file: string): World {
   return value;
 }
 
-/** The certificate that a simulated service shows; empty when the world has none there. */
+/** The certificate fingerprint of a simulated service; empty if the world file has none for this address. */
 export function readFingerprint(file: string, host: string, port: number): string {
   return parseWorld(readFileSync(file, 'utf8'), file).fingerprints?.[socketKey(host, port)] ?? '';
 }
 
-/** A fetch that meets the simulated Image Factories; undefined when the world has none. */
+/** A fetch that routes requests to the simulated Image Factories; undefined if there are none. */
 export function createFactoryFetch(file: string): ((url: string, init?: RequestInit) => Promise<Response>) | undefined {
   const { factory } = parseWorld(readFileSync(file, 'utf8'), file);
   if (factory === undefined) return undefined;

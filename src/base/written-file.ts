@@ -1,6 +1,6 @@
 /**
- * Files that Ichor writes: whole or not at all. A full disk or a killed run leaves what was there before. The content goes into a file beside the
- * target first, so it must be fit to lie on that disk.
+ * Atomic file writes: a full disk or a killed run leaves the previous content. The content is first written to a temporary file beside the
+ * target, so it must be safe to store on that disk.
  */
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, mkdirSync } from 'node:fs';
@@ -11,8 +11,8 @@ import { IchorError } from './errors.ts';
 import { whyFile } from './file-trouble.ts';
 
 /**
- * Takes the place of what is there; a symbolic link stays one and its target is replaced. Without `mode` the file keeps its own rights, and
- * a new one gets the usual ones. Devices and pipes (`/dev/stdout`) are written to.
+ * Replaces the file, or the target of a symbolic link. Without `mode`, an existing file keeps its permissions and a new one gets the default.
+ * Devices and pipes (`/dev/stdout`) are written to directly.
  */
 export async function replaceFile(path: string, content: string | Uint8Array, mode?: number): Promise<void> {
   const target = await realpath(path).catch(() => path);
@@ -27,9 +27,9 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
   }
 }
 
-/** False, and nothing written, when something is there already: two processes at once make one file. */
+/** Creates the file, or returns false if the path exists. If two processes race, only one succeeds. */
 export async function createFile(path: string, content: string | Uint8Array, mode?: number): Promise<boolean> {
-  // Nothing is written, not even for a moment, where it is plain that nothing can be made.
+  // Skip even the temporary file if the path already exists.
   if ((await lstat(path).catch(() => undefined)) !== undefined) return false;
   const temporary = await writeBeside(path, content, { mode });
   try {
@@ -45,11 +45,11 @@ export async function createFile(path: string, content: string | Uint8Array, mod
 
 export interface FolderRequest {
   readonly mode?: number;
-  /** What to do when it cannot be made. */
+  /** The error hint if the folder cannot be created. */
   readonly hint: string;
 }
 
-/** With the folders above it. */
+/** Creates the folder and any missing parents. */
 export async function makeFolder(path: string, { mode, hint }: FolderRequest): Promise<void> {
   try {
     mkdirSync(path, { recursive: true, ...(mode === undefined ? {} : { mode }) });
@@ -59,7 +59,7 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
   }
 }
 
-/** On a file system that can only be read Node says that there is no such folder: the nearest one that exists knows better. */
+/** On a read-only file system Node reports ENOENT. Probing the nearest existing parent gives the real error. */
 function causeAbove(path: string, cause: unknown): unknown {
   if (!hasCode(cause, 'ENOENT')) return cause;
   const above = dirname(path);
@@ -87,9 +87,9 @@ async function writeBeside(path: string, content: string | Uint8Array, { mode, p
     } finally {
       await file.close();
     }
-    // The mode above is cut by the umask, never widened; a stricter one would lock out the owner.
+    // The umask may have narrowed the mode, possibly locking out the owner, so set it exactly.
     if (exact !== undefined) await chmod(temporary, exact);
-    // Under sudo the file stays its owner's. Others may not give files away, and need not.
+    // Preserve the file's owner under sudo. For other users chown may fail, which is harmless.
     if (present !== undefined) await chown(temporary, present.uid, present.gid).catch(() => undefined);
     return temporary;
   } catch (cause) {
@@ -100,7 +100,7 @@ async function writeBeside(path: string, content: string | Uint8Array, { mode, p
 
 async function writeInto(path: string, content: string | Uint8Array): Promise<void> {
   try {
-    // A pipe that nobody reads is an error at once, not a wait.
+    // O_NONBLOCK makes a pipe without a reader fail instead of block.
     const file = await open(path, constants.O_WRONLY | (constants.O_NONBLOCK ?? 0));
     try {
       await file.writeFile(content);
@@ -115,7 +115,7 @@ async function writeInto(path: string, content: string | Uint8Array): Promise<vo
 function cannotWrite(path: string, cause: unknown): IchorError {
   return new IchorError('invalid-input', `${path} cannot be written: ${whyFile(cause)}`, {
     hint: hasCode(cause, 'ENOSPC')
-      ? 'Make room there, or name another place. What was there before is as it was.'
+      ? 'Free some disk space, or choose another path. Any existing file is unchanged.'
       : `Check that the folder ${dirname(path)} exists and can be written to.`,
     cause,
   });

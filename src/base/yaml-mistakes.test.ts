@@ -27,13 +27,13 @@ describe('what makes a text no YAML is named at its place', () => {
     [
       'a space too many',
       'a:\n  b: 1\n  c: 2\n   d: 3\n  e: 4\n',
-      '4:4 this line is indented by 3 spaces, the lines that it belongs to by 2',
+      '4:4 this line is indented by 3 spaces, but its block is indented by 2',
     ],
     ['a space too few', 'a:\n  b:\n    c: 1\n   d: 2\n', '4:4 this line is indented by 3 spaces'],
     [
       'a space too many in a list',
       'l:\n  - a: 1\n    b: 2\n     c: 3\n',
-      '4:6 this line is indented by 5 spaces, the lines that it belongs to by 4',
+      '4:6 this line is indented by 5 spaces, but its block is indented by 4',
     ],
   ])('%s', (_what, text, expected) => {
     expect(explained(text)).toContain(expected);

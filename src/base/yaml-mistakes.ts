@@ -1,6 +1,6 @@
 /**
- * What people leave in a YAML file without seeing it, and what a parser then reports in its own words, somewhere else: an open merge conflict,
- * the fences of a Markdown page, invisible characters, a space too many.
+ * Explains common YAML mistakes that the parser reports obscurely or at the wrong line: merge conflicts, Markdown fences, invisible characters
+ * and wrong indentation.
  */
 import { counted } from './plural.ts';
 
@@ -12,7 +12,7 @@ export interface Mistake {
   readonly hint: string;
 }
 
-/** Why a text is not YAML, where the reason is one of these. `nearLine` is where the parser gave up. */
+/** Finds the common mistake that explains a parse error, if any. `nearLine` is the line of the parser's error. */
 export function explainBrokenYaml(text: string, nearLine: number): Mistake | undefined {
   const lines = text.split(/\r?\n/);
   return (
@@ -24,7 +24,7 @@ export function explainBrokenYaml(text: string, nearLine: number): Mistake | und
   );
 }
 
-/** What to say of a text that the library refuses: one of the mistakes above, else its own words at its own place. */
+/** Describes a parse error as a common mistake if possible, or else with the parser's message and position. */
 export function describeYamlError(
   text: string,
   error: { readonly code: string; readonly message: string; readonly pos: readonly number[] },
@@ -32,7 +32,7 @@ export function describeYamlError(
   const before = text.slice(0, error.pos[0] ?? 0).split('\n');
   const place = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
   if (error.code === 'RESOURCE_EXHAUSTION')
-    return { ...place, message: error.message, hint: 'Write out what is meant, or make several files of it.' };
+    return { ...place, message: error.message, hint: 'Use fewer aliases and less nesting, or split the file.' };
   return (
     explainBrokenYaml(text, before.length) ?? {
       ...place,
@@ -42,7 +42,7 @@ export function describeYamlError(
   );
 }
 
-/** No-break spaces and their like, outside of comments. In a text of another script they have their use. */
+/** Finds no-break spaces and similar characters outside comments. They are allowed between non-ASCII characters, since some scripts need them. */
 export function invisibleCharacters(text: string): readonly Mistake[] {
   return INVISIBLE.test(text) ? invisibleIn(text.split(/\r?\n/)) : [];
 }
@@ -90,7 +90,7 @@ function openConflict(lines: readonly string[]): Mistake | undefined {
   const first = [start, end].find((index) => index !== -1);
   if (first === undefined) return undefined;
   const message = 'an open merge conflict of Git begins here';
-  const hint = 'Keep the lines that hold, and delete the others with the marks <<<<<<<, ======= and >>>>>>>.';
+  const hint = 'Keep the lines that you want, and delete the others and the markers <<<<<<<, ======= and >>>>>>>.';
   return { line: first + 1, column: 1, message, hint };
 }
 
@@ -109,7 +109,7 @@ function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefi
   return { line: index + 1, column, message: 'this line is indented with a tab', hint: 'YAML takes spaces only.' };
 }
 
-/** A line that begins at a column at which nothing above it can go on. */
+/** Finds a line whose indentation matches no open block above it. */
 function oddIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
   const wanted = new Set(near(nearLine, lines));
   let open: number[] = [];
@@ -131,7 +131,7 @@ function oddIndent(lines: readonly string[], nearLine: number): Mistake | undefi
   return undefined;
 }
 
-/** `key: value` with nothing left open that the next line could go on with. */
+/** True for a complete `key: value` that the next line cannot continue. */
 function isWholePair(text: string): boolean {
   const value = /^[^\s#'"[{][^#]*?:\s+([^\s#|>&!].*)$/.exec(text)?.[1];
   return value !== undefined && (!/^["'[{]/.test(value) || /["'\]}]\s*(?:\s#.*)?$/.test(value));
@@ -139,11 +139,11 @@ function isWholePair(text: string): boolean {
 
 function indentMistake(index: number, indent: number, column: number): Mistake {
   const count = (spaces: number): string => counted(spaces, 'space');
-  const message = `this line is indented by ${count(indent)}, the lines that it belongs to by ${column}`;
+  const message = `this line is indented by ${count(indent)}, but its block is indented by ${column}`;
   return { line: index + 1, column: indent + 1, message, hint: 'The keys of one map begin at the same column.' };
 }
 
-/** Indexes of the lines around the place where a parser gave up: it is late by a line or two, or early by one. */
+/** Indexes of the lines around a parse error. The parser may report it up to two lines late, or one early. */
 function near(nearLine: number, lines: readonly string[]): readonly number[] {
   return [-2, -1, 0, 1, 2].map((offset) => nearLine - 1 + offset).filter((index) => index >= 0 && index < lines.length);
 }

@@ -1,15 +1,15 @@
 /**
- * Reads YAML with the library's own parser, in time that grows with the text: keys are compared by a set, and input that would take for
- * ever (aliases of aliases, thousands of levels) is an error that names the limit.
+ * Parses YAML in linear time. Duplicate keys are found with a set, and pathological input (nested aliases, thousands of levels) gives an error
+ * that names the limit.
  */
 import { isAlias, isMap, isPair, isScalar, isSeq, parseAllDocuments, parseDocument, YAMLParseError } from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions, Tags, YAMLMap } from 'yaml';
 
 /** The limits for one YAML file. Stated in docs/reference/behaviour/files-and-plans.md. */
 export const YAML_LIMITS = {
-  /** Maps and lists inside of each other. */
+  /** The nesting depth of maps and lists. */
   levels: 200,
-  /** Values that aliases (`*name`) put in, beside those that are written out. */
+  /** The number of values that aliases (`*name`) may add. */
   aliasedValues: 200_000,
 } as const;
 
@@ -50,8 +50,8 @@ const SWITCH: ScalarTag = {
 export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) => [OCTAL, SWITCH, ...tags] };
 
 /**
- * `customTags` for a text that is changed and written again: numbers and words without quotes stay as they are written. Talos reads `0600` as octal and
- * `yes` as true; this library would write 600 and, where it minds YAML 1.1, "yes", which mean something else there.
+ * `customTags` that preserve the spelling of unquoted scalars when a file is edited. Talos reads `0600` as octal and `yes` as true. The
+ * library would write 600 and, in YAML 1.1 mode, "yes", which changes their meaning.
  */
 export function scalarsAsWritten(tags: Tags): Tags {
   return tags.map((tag) => (typeof tag === 'object' && isScalarTag(tag) ? { ...tag, stringify: asWritten(tag) } : tag));
@@ -64,7 +64,7 @@ function isScalarTag(tag: Exclude<Tags[number], string>): tag is ScalarTag {
 function asWritten({ resolve, stringify }: ScalarTag): NonNullable<ScalarTag['stringify']> {
   return (item, ...others) => {
     const { source, type, value } = item;
-    // Of a value that was changed the text is still that of before.
+    // A modified scalar still carries its old source text.
     const isSame = source !== undefined && type === 'PLAIN' && resolve(source, () => undefined, {}) === value;
     return isSame && !source.includes('\n') ? source : (stringify?.(item, ...others) ?? String(value));
   };
@@ -91,7 +91,7 @@ function withFindings(document: Document.Parsed, options: YamlOptions): Document
 class Walk {
   readonly errors: YAMLParseError[] = [];
   readonly #isUnique: boolean;
-  /** Number of values that an anchor has; undefined while it is read. */
+  /** The number of values under each anchor; undefined while that anchor is being walked. */
   readonly #anchors = new Map<string, number | undefined>();
   #aliased = 0;
   #isOver = false;
@@ -100,7 +100,7 @@ class Walk {
     this.#isUnique = isUnique;
   }
 
-  /** The number of values below and at the node, with what aliases put in. */
+  /** Counts the node and its descendants, with aliases expanded. */
   sizeOf(node: unknown, level: number): number {
     if (this.#isOver) return 0;
     if (isAlias(node)) return this.#aliasSize(node);

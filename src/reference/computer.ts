@@ -1,6 +1,6 @@
-/** What Ichor reads from the environment of the computer that runs it, and what it writes there without being told a path. */
+/** Reference text for the environment variables that Ichor reads, and the local files that it writes by default. */
 
-/** By their names. A test looks for each that the source reads. */
+/** Descriptions by variable name. A test checks that every variable the source reads is listed. */
 export const VARIABLES: Readonly<Record<string, string>> = {
   ICHOR_WORLD: 'The world file of a running simulator, as `--world`.',
   ICHOR_STORE:
@@ -14,7 +14,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'With a shared store: the directory that outlives the pod, for `STATE/snapshots/` and `STATE/bundles/`.',
   ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
   ICHOR_UI_TOKEN: 'The token of the web view, in place of a new one at each start. It is not printed.',
-  JOURNAL_STREAM: 'Set by systemd. There, as in a pod, `ichor watch` prints no token, since it would stay in the logs.',
+  JOURNAL_STREAM:
+    'Set by systemd. Under systemd or in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
   PROXMOX_TOKEN: 'The API token for `ichor import cluster --proxmox`, as `USER@REALM!NAME=SECRET`.',
@@ -24,9 +25,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'The proxy for downloads, and for nodes and Proxmox VE where they cannot be reached directly.',
   ICHOR_PROXY: 'An HTTP or SOCKS5 proxy that all connections to nodes and Proxmox VE take, or `direct` for none.',
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
-    'Access to the backup bucket, where `backup.s3` does not say it.',
-  'GIT_SSH_COMMAND, GIT_SSH':
-    'The SSH command with which Ichor fetches the GitOps repository, and that of `ichor watch --git`.',
+    'Access to the backup bucket, unless `backup.s3` sets these.',
+  'GIT_SSH_COMMAND, GIT_SSH': 'The SSH command for fetching the GitOps repository, and for `ichor watch --git`.',
   'ICHOR_GIT_USERNAME, ICHOR_GIT_PASSWORD, ICHOR_GIT_PASSWORD_FILE':
     'The HTTPS login of `ichor watch --git`. The file is read again for each fetch.',
   PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl`, `ipmitool` and the programs that the file names.',
@@ -56,7 +56,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
   ],
   'STATE/CLUSTER/rebuild-ending': [
-    'That a rebuild from this computer has reached its last steps.',
+    'A marker that a rebuild from this computer has reached its last steps.',
     'Safe when no rebuild is unfinished.',
   ],
   'STATE/_git/': [

@@ -1,6 +1,6 @@
 /** Every form that `--confirm` takes. A test demands one for each action of `lifecycle/core/consent/consent.ts`. */
 
-/** `shortForm` is what the first versions took; a new consent has none. */
+/** `shortForm` is the legacy spelling from early versions; newer consents have none. */
 export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortForm?: string]>> = {
   'erase:NODE': [
     'A reset, removal or recovery that wipes the config or data of the node, or an install over an earlier Talos.',
@@ -48,7 +48,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'forget:member/NAME': [
-    'Removing a dead etcd member whose name a worker now has, or a restore without a dead member that the file lacks.',
+    'Dropping a dead etcd member: one whose name a worker now has, or, in a restore, one that is not in the file.',
     'member/NAME',
   ],
   'downgrade:NODE': ['An earlier patch release of Talos or Kubernetes than the node runs.'],
@@ -59,8 +59,10 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'manifests',
   ],
   'remove:addon/NAME': ['Removing an add-on that the file no longer names.', 'NAME'],
-  'adopt:addon/NAME': ["Taking all of an add-on from its owner. The file's version and values replace those that run."],
-  'downgrade:addon/NAME': ['An earlier version of an add-on than runs.'],
+  'adopt:addon/NAME': [
+    "Taking over an add-on from its current owner. The file's version and values replace the running ones.",
+  ],
+  'downgrade:addon/NAME': ['Installing an older version of an add-on than the running one.'],
   'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
   'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
   'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the file's `gates`."],

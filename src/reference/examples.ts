@@ -2,10 +2,10 @@
 
 export type Example = readonly [line: string, purpose: string];
 
-/** By the words of the command. */
+/** Examples by command name. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   init: [
-    ['ichor init --discover --subnet 10.0.4.0/24', 'Write a file for the machines that wait there'],
+    ['ichor init --discover --subnet 10.0.4.0/24', 'Write a file for the waiting machines of a subnet'],
     [
       'ichor init --name home --subnet 10.0.4.0/24 --workers 2',
       'Write a file for three control planes and two workers',
@@ -133,7 +133,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'image schematic': [['ichor image schematic --node w-1', 'Print the schematic of w-1']],
   'image id': [['ichor image id schematic.yaml', 'Compute the id of a schematic']],
   'image submit': [['ichor image submit', 'Submit the schematics of all nodes']],
-  'image diff': [['ichor image diff', 'List the nodes that run another image than the file names']],
+  'image diff': [['ichor image diff', 'List the nodes whose image differs from the file']],
   'image download': [['ichor image download cp-1 --to talos.iso', 'Download the ISO of cp-1']],
   'image usb': [
     ['ichor image usb cp-1', 'List the removable disks'],
@@ -181,12 +181,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor export feature local-path --to local-path', 'Write the manifests of local-path-provisioner'],
   ],
   'export deployment': [
-    ['ichor export deployment --image registry.example/ichor:0.2.0 -- .', 'Print manifests for two replicas'],
+    ['ichor export deployment --image registry.example/ichor:0.3.0 -- .', 'Print manifests for two replicas'],
     ['ichor export deployment --for systemd -- clusters', 'Print a unit that watches a folder'],
   ],
   'export instructions': [
     ['ichor export instructions --to AGENTS.md', 'Write the page for coding agents'],
-    ['ichor export instructions --for cursor --to .cursor/rules/talos.mdc', 'Write it as a Cursor rule'],
+    ['ichor export instructions --for cursor --to .cursor/rules/talos.mdc', 'Write the page as a Cursor rule'],
   ],
   'serve netboot': [
     ['ichor serve netboot', 'Boot the machines into maintenance mode'],
@@ -212,7 +212,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'config migrate': [['ichor config migrate patch.yaml --to v1.14 --write', 'Rewrite a patch for Talos 1.14']],
   'secrets generate': [
     ['ichor secrets generate', 'Encrypt for the keys in .sops.yaml'],
-    ['ichor secrets generate --plaintext --to secrets.yaml', 'Write them unencrypted, for a test cluster'],
+    ['ichor secrets generate --plaintext --to secrets.yaml', 'Write unencrypted secrets, for a test cluster'],
   ],
   'secrets import': [['ichor secrets import --from-node 10.0.4.101', 'Read the secrets from a running control plane']],
   'secrets check': [

@@ -31,7 +31,7 @@ export const EXPORTS: Readonly<Record<string, string>> = {
   BEHAVIOURS: 'What the simulator models, each with its source.',
 };
 
-/** By their names in `lifecycle/subjects.ts`. */
+/** Keyed by the operation names in `lifecycle/subjects.ts`. */
 export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, command: string]>> = {
   apply: ['{ nodes? }', 'apply'],
   reboot: ['{ node }', 'reboot'],

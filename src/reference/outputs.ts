@@ -3,7 +3,7 @@
 const RUN = 'The plan with `--dry-run`. Otherwise the events of the run, one per line.';
 const IMPORT = 'The cluster file, what could not be carried over, and the differences in the machine configs.';
 
-/** By the words of the command. Those in `OPERATION_COMMANDS` need no entry. */
+/** Keyed by command name. Commands in `OPERATION_COMMANDS` need no entry. */
 const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   init: 'The path of the file, or its content with `--print`.',
   check: 'The findings. With `--live`, also what was found at each node.',
@@ -12,7 +12,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   render: 'The machine config of each node.',
   plan: 'The plan, with its steps, differences, consents and findings, and the image of each node.',
   apply: RUN,
-  outdated: 'For each component its versions before any edit and the age of that knowledge, and what was written.',
+  outdated: 'The versions of each component before any edit, the age of the release list, and what was written.',
   status: 'The observed state of each node, and every health check.',
   logs: 'The lines of the log, one per line. Without a name, the logs that the node has.',
   dmesg: 'The lines of the kernel log, one per line.',
@@ -34,7 +34,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   talosconfig: 'The file and context that were written, or the content with `--print`.',
   explain: 'The answers for a term, or the layers that set a value.',
   'drill vip': 'The measured failover, or the plan with `--dry-run`.',
-  'doctor cluster': 'The causes, most important first, or the rules that know the text.',
+  'doctor cluster': 'The causes, most important first, or the rules that match the error message.',
   'doctor netboot': 'The checks, or the symptoms that match the words.',
   diff: 'The nodes that only one file has, and the differences of the others.',
   'config validate': 'The findings.',
@@ -43,7 +43,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   'secrets import': 'The file that was written.',
   'secrets check': 'The findings.',
   'image list': 'The image of each node.',
-  'image explain': 'The parts of each image, and what asked for them.',
+  'image explain': 'The components of each image, and the settings that require them.',
   'image urls': 'The URLs of each image.',
   'image schematic': 'Each schematic, and the nodes that use it.',
   'image id': 'The id and the canonical form of the schematic.',

@@ -1,6 +1,6 @@
 /**
- * A file with credentials for one run of another program. It lies in memory where the system has a folder for that, only its owner can read it, and it
- * goes when the program ends. What a killed run has left is removed by the next one.
+ * A temporary credentials file for one run of another program. It is on tmpfs if possible, readable only by its owner, and deleted when the
+ * program ends. The next run removes files left by a killed one.
  */
 import { lstatSync, mkdtempSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { isProcessAlive } from '../base/file-lock.ts';
 import { wallClock } from '../base/system.ts';
 
-/** How long the credentials in such a file are valid: a file that is older is of no use to anybody. */
+/** The lifetime of the credentials. Older files are useless and can be removed. */
 export const CREDENTIALS_TTL_MS = 15 * 60_000;
 
 export interface CredentialsFile {
@@ -18,7 +18,7 @@ export interface CredentialsFile {
 
 export interface CredentialsPlace {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** In this order; default: those of the system. */
+  /** Candidate folders in order of preference. Default: the system's runtime and temporary folders. */
   readonly folders?: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export function writeCredentialsFile(
 ): CredentialsFile {
   for (const folder of folders) sweep(folder);
   const place = folders.find(isInMemory) ?? tmpdir();
-  // The name says whose it is, for the run that sweeps.
+  // The pid in the name lets a later run detect that the file is abandoned.
   const own = mkdtempSync(join(place, `${PREFIX}${process.pid}-`));
   const path = join(own, 'config');
   writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
@@ -58,7 +58,7 @@ function sweep(folder: string): void {
     if (pid === undefined) continue;
     const path = join(folder, name);
     const found = lstatSync(path, { throwIfNoEntry: false });
-    // Other people's are theirs to remove.
+    // Skip other users' files.
     if (found?.isDirectory() !== true || found.uid !== process.getuid?.()) continue;
     if (!isProcessAlive(Number(pid)) || wallClock.now() - found.mtimeMs > CREDENTIALS_TTL_MS)
       rmSync(path, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-/** The journal as one NDJSON file a run, `<state>/<cluster>/runs/<run>.ndjson`, readable by its owner only. */
+/** The journal as one NDJSON file per run, `<state>/<cluster>/runs/<run>.ndjson`, readable only by its owner. */
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { segmentOf } from './paths.ts';
 
 const SUFFIX = '.ndjson';
 
-/** Records that came while others were being written: they go to the file together. */
+/** Records that arrived during a write, to be written together. */
 interface Batch {
   readonly path: string;
   readonly records: JournalRecord[];
@@ -19,13 +19,13 @@ export function createFileJournal(directory: string): Journal {
   let last: Promise<unknown> = Promise.resolve();
   let openBatch: Batch | undefined;
   /**
-   * Lines that could not be written, by file: they go out before the next ones, and are read as if they were there. Some may come twice, where a disk
-   * was full in the middle of them.
+   * Lines whose write failed, by file. They are retried with the next write, and included in reads meanwhile. A partial write on a full disk
+   * can duplicate some.
    */
   const unwritten = new Map<string, string>();
   const listed = new Map<string, readonly RunSummary[]>();
 
-  /** One after the other: what was handed in before is read, and a failure is only for those who wait for it. */
+  /** Runs tasks sequentially, so that a read sees all earlier appends. A failure rejects only that task's promise. */
   function queue<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = last.then(work);
     last = done.catch(() => undefined);
@@ -38,7 +38,7 @@ export function createFileJournal(directory: string): Journal {
       openBatch = undefined;
       const text = (unwritten.get(path) ?? '') + records.map((record) => `${JSON.stringify(record)}\n`).join('');
       unwritten.set(path, text);
-      // A run's end must be on the disk; in between the kernel may take its time.
+      // Only the record that ends a run is synced to disk.
       await write(path, text, { flush: records.some(({ kind }) => kind === 'run-finished') });
       unwritten.delete(path);
     });
@@ -83,7 +83,7 @@ async function listRuns(
   return runs;
 }
 
-/** Reads no further than it has to. */
+/** Reads the file only as far as its first record. */
 async function firstRecord(path: string): Promise<unknown> {
   let text = '';
   try {
@@ -112,7 +112,7 @@ async function write(path: string, text: string, writing: Writing): Promise<void
   }
 }
 
-/** In one write, on a file opened for appending: a crash leaves at most the last line cut off, and the next one begins behind it. */
+/** Appends in one write, so a crash truncates at most the last line. After a truncated line, the next append starts a new one. */
 async function appendLines(path: string, text: string, { flush }: Writing): Promise<void> {
   const file = await open(path, 'a+', 0o600);
   try {
@@ -149,10 +149,10 @@ async function readRecords(path: string): Promise<readonly unknown[]> {
   }
 }
 
-/** Without lines that a crash cut off: those are at the end, or where the next run went on. */
+/** Parses the records, skipping lines that a crash truncated. */
 function recordsIn(text: string): readonly unknown[] {
   const lines = text.split('\n');
-  // After the last line break there is nothing, or a line that is not whole.
+  // The text after the last line break is empty or an incomplete line.
   lines.pop();
   return lines.flatMap((line): readonly unknown[] => {
     try {

@@ -20,7 +20,7 @@ export function createFileLocks(options: FileLockOptions): LockStore {
       const folder = join(options.directory, segmentOf(cluster));
       await makeFolder(folder, {
         mode: 0o700,
-        hint: 'It is for the lock and the journal of a run. Name a folder that can be written to in XDG_STATE_HOME.',
+        hint: 'Ichor keeps locks and journals there. Set XDG_STATE_HOME to a writable folder.',
       });
       const path = join(folder, 'lock');
       const lock = await tryFileLock(path, owner, isOwnerGone(options));
@@ -30,7 +30,10 @@ export function createFileLocks(options: FileLockOptions): LockStore {
   };
 }
 
-/** A Mac changes its host name with its network, so a lock on its own disk counts as its own. A container's lock there does not. */
+/**
+ * Decides whether a lock's owner has died. A Mac's host name changes with its network, so any lock on its internal disk counts as local,
+ * unless a Linux container wrote it.
+ */
 export function isOwnerGone({
   directory,
   host,

@@ -24,7 +24,7 @@ export function createFileStore(directory: string): Store {
   };
 }
 
-/** In `<state>/<cluster>/records/NAME.json`. */
+/** Stores records in `<state>/<cluster>/records/NAME.json`. */
 function createFileRecords(directory: string): Records {
   const pathOf = (cluster: string, name: string): string =>
     join(directory, segmentOf(cluster), 'records', `${segmentOf(name)}.json`);
@@ -56,7 +56,7 @@ const PAUSE_MS = 20;
 const ATTEMPTS = 1_500;
 
 async function whileLocked<Result>(path: string, task: () => Promise<Result>): Promise<Result> {
-  await makeFolder(dirname(path), { mode: 0o700, hint: 'Name a folder that can be written to in XDG_STATE_HOME.' });
+  await makeFolder(dirname(path), { mode: 0o700, hint: 'Set XDG_STATE_HOME to a writable folder.' });
   const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {

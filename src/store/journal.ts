@@ -1,9 +1,9 @@
 /**
- * The journal: what happened on a cluster, run after run, as evidence for people. It is never needed to go on, so a
- * journal that cannot be written never stops a run; but what it holds is whole: a line is there entirely or not at all.
+ * The journal records each run on a cluster, for people to read. Resuming never depends on it, so a write failure never stops a run. Each
+ * record is stored completely or not at all.
  */
 
-/** JSON data; the callers see to it that it holds no secret. */
+/** JSON data. Callers must keep secrets out of it. */
 export interface JournalRecord {
   readonly v: number;
   readonly runId: string;
@@ -14,14 +14,12 @@ export interface JournalRecord {
 
 export interface RunSummary {
   readonly runId: string;
-  /** Milliseconds since the epoch of the first record. */
+  /** The time of the first record, in milliseconds since the epoch. */
   readonly startedAt: number;
 }
 
 export interface Journal {
-  /**
-   * Resolves when the record is safe. Records of one run are kept in the order of the calls: one that could not be written goes out with the next.
-   */
+  /** Resolves when the record is stored. A run's records keep their call order; a failed write is retried with the next one. */
   append(cluster: string, record: JournalRecord): Promise<void>;
   /** Newest first. A store may drop old runs. */
   runs(cluster: string): Promise<readonly RunSummary[]>;

@@ -1,12 +1,12 @@
-/** The lock: one run at a time changes a cluster. It belongs to a process and falls free when that process is no more. */
+/** The lock that lets only one run change a cluster at a time. It belongs to a process, and becomes free when that process ends. */
 import type { LockOwner } from '../base/file-lock.ts';
 
 export type { LockOwner } from '../base/file-lock.ts';
 
 export interface HeldLock {
-  /** Aborts when the lock may soon be another's: the work under it must stop. Absent where that cannot happen. */
+  /** Aborts when the lock is about to be lost, so the work under it must stop. Absent for locks that cannot be lost. */
   readonly lost?: AbortSignal;
-  /** Releases it; more than once does no harm. */
+  /** Idempotent. */
   release(): Promise<void>;
 }
 
@@ -16,6 +16,6 @@ export type LockAttempt =
   | { readonly kind: 'taken'; readonly owner: LockOwner; readonly path?: string };
 
 export interface LockStore {
-  /** Does not wait for an owner that lives. A dead one's lock is taken over: in a shared store after the time that it takes to be sure. */
+  /** Does not wait for a live owner. A dead owner's lock is taken over; a shared store first waits for its Lease to expire. */
   acquire(cluster: string, owner: LockOwner, signal?: AbortSignal): Promise<LockAttempt>;
 }

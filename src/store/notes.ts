@@ -12,7 +12,7 @@ export interface Notes {
   write(name: string, text: string): Promise<void>;
 }
 
-/** In `<state>/<cluster>/NAME`. */
+/** Stores notes in `<state>/<cluster>/NAME`. */
 export function createFileNotes(directory: string, cluster: string): Notes {
   const folder = join(directory, segmentOf(cluster));
   return {

@@ -1,4 +1,4 @@
-/** Where journals and locks lie on this machine: the user's state directory by the XDG Base Directory rules. */
+/** Locates the state directory for journals and locks, by the XDG Base Directory rules. */
 import { join } from 'node:path';
 
 export interface StatePlaces {
@@ -13,7 +13,7 @@ export function stateDirectory(places: StatePlaces): string {
   return join(base, 'ichor');
 }
 
-/** A cluster's or run's name as one path segment. Names that would not be one are spelled out in hexadecimal. */
+/** Turns a cluster or run name into a path segment. Unsafe names are hex-encoded. */
 export function segmentOf(name: string): string {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,100}$/.test(name) ? name : `x${Buffer.from(name).toString('hex').slice(0, 200)}`;
 }

@@ -1,13 +1,13 @@
-/** All that Ichor keeps outside the clusters and your repository: in files of this computer, or in a Kubernetes API that several processes share. */
+/** The store for Ichor's state outside clusters and the user's repository: local files, or a Kubernetes API shared by several processes. */
 import type { Journal } from './journal.ts';
 import type { LockStore } from './lock.ts';
 import type { Notes } from './notes.ts';
 import type { Records } from './records.ts';
 
 export interface Store {
-  /** For messages: a folder, or `namespace ichor-store`. */
+  /** The store's location in messages: a folder, or `namespace ichor-store`. */
   readonly place: string;
-  /** Processes on other computers use it too, and it may be out of reach for a while. */
+  /** True if other computers use the store too. A shared store may be temporarily unreachable. */
   readonly isShared: boolean;
   readonly locks: LockStore;
   /** Runs, and the records of the boot servers. */
@@ -20,17 +20,20 @@ export interface Store {
 
 export interface DivisionNeeds {
   readonly clusters: readonly string[];
-  /** Such a cluster is not handed over, nor is one whose lock this process has. */
+  /** A busy cluster is not handed to another replica, nor is one whose lock this process holds. */
   isBusyWith(cluster: string): boolean;
-  /** Why the store cannot be used, and undefined when it can again. The replica keeps its clusters meanwhile, and gets no others. */
+  /**
+   * Called with the reason when the store fails, and with undefined when it recovers. Meanwhile the replica keeps its clusters and takes no
+   * new ones.
+   */
   onProblem(why: string | undefined): void;
 }
 
 /** The share of one replica. The shares even out as replicas come and go. */
 export interface Division {
-  /** All clusters, when the files have changed. */
+  /** Updates the list of all clusters after the files have changed. */
   follow(clusters: readonly string[]): void;
-  /** Undefined for a cluster of another replica. Else a signal that aborts when it becomes one. */
+  /** Returns a signal that aborts when this replica loses the cluster; undefined if it does not own the cluster. */
   claim(cluster: string): AbortSignal | undefined;
   /** Hands all clusters over at once. */
   close(): Promise<void>;

@@ -8,13 +8,13 @@ export interface Records {
   /** Undefined when there is none. */
   read(cluster: string, name: string): Promise<unknown>;
   /**
-   * Replaces the value by what `change` makes of it, and resolves with that; undefined removes it. No update is lost: `change` is called again when
-   * another process was faster, so only its last call counts.
+   * Stores and resolves with the result of `change`; undefined deletes the record. `change` is called again after a write conflict, so no
+   * update is lost, and only its last result counts.
    */
   update<Value>(cluster: string, name: string, change: (before: unknown) => Value): Promise<Value>;
 }
 
-/** Half of what a Kubernetes object can hold. It holds for files too, so that what works with one store works with the other. */
+/** Half the size limit of a Kubernetes object. The file store enforces it too, so that both stores behave alike. */
 const MOST_BYTES = 512 * 1024;
 
 export function recordText(value: unknown, name: string): string | undefined {
@@ -34,5 +34,5 @@ export function recordValue(text: string | undefined, name: string): unknown {
   }
   refuseNewerFormat(stored, name, 1);
   if (isRecord(stored) && 'value' in stored) return stored['value'];
-  throw new IchorError('invalid-input', `${name} is no record of Ichor`, { hint: 'Delete it.' });
+  throw new IchorError('invalid-input', `${name} is not an Ichor record`, { hint: 'Delete it.' });
 }

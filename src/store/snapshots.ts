@@ -9,10 +9,10 @@ export interface SnapshotStore {
 }
 
 export interface SnapshotOccasion {
-  /** The run continues an upgrade. Only the last such copy is kept, so that retries push out no copy from before the upgrade. */
+  /** The run resumes an upgrade. Only the last such copy is kept, so that retries do not evict the copies from before the upgrade. */
   readonly isResumed?: boolean;
   /** The nodes are about to lose this data, so the copy is never deleted, and deletes no other. */
   readonly isBeforeRecovery?: boolean;
-  /** The same for a rebuild or destroy. */
+  /** Like `isBeforeRecovery`, for a rebuild or destroy. */
   readonly isBeforeWipe?: boolean;
 }

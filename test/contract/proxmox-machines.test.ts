@@ -93,7 +93,7 @@ describe('refused in words, and nothing made', () => {
     expect(result).toMatchObject({
       exit: 3,
       message: expect.stringContaining('the storage local (`proxmox.isoStorage`) on atlas does not take ISO images'),
-      hint: 'These do: nas. Or run on that host: pvesm set local --content vztmpl,backup,iso',
+      hint: 'Suitable storages: nas. Or run on that host: pvesm set local --content vztmpl,backup,iso',
     });
     expect(world.simulation.faults.calls.get('proxmox create')).toBeUndefined();
   });
@@ -132,7 +132,10 @@ describe('refused in words, and nothing made', () => {
 
     const result = await world.apply();
 
-    expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('is no whole image: it has 9 bytes') });
+    expect(result).toMatchObject({
+      exit: 3,
+      message: expect.stringContaining('is not a complete image: it has 9 bytes'),
+    });
     expect(world.simulation.faults.calls.get('proxmox create')).toBeUndefined();
   });
 

@@ -53,7 +53,7 @@ describe('a kubeconfig', () => {
     [['{ exec: { command: login } }'], 'no certificate and no token'],
     [['{ token: hunter2 }', 'http://store.example'], 'is not https://HOST[:PORT]'],
     [['{ token: hunter2 }', undefined, 'b'], 'it has no context "b"'],
-    [['{ token: hunter2 ]'], 'it is no YAML'],
+    [['{ token: hunter2 ]'], 'it is not valid YAML'],
   ])('with %j is refused, and not quoted', (given, why) => {
     expect(() => accessBy(...given)).toThrow(why);
     expect(() => accessBy(...given)).not.toThrow('hunter2');

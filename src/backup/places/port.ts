@@ -1,4 +1,4 @@
-/** The port to where backups are kept: a flat list of files in a folder, or under a prefix of an S3 bucket. */
+/** The interface to backup storage: a flat list of files in a folder, or under a prefix of an S3 bucket. */
 import { IchorError } from '../../base/errors.ts';
 
 export interface StoredFile {
@@ -6,17 +6,17 @@ export interface StoredFile {
   readonly sizeBytes: number;
   /** Milliseconds since the epoch. */
   readonly modifiedAt: number;
-  /** Another one after each change of the file. */
+  /** Changes whenever the file changes. */
   readonly version: string;
 }
 
-/** Every failure is an `IchorError` that names the place. */
+/** Every failure is an `IchorError` that names the location. */
 export interface BackupPlace {
-  /** For messages, and for commands that take a backup: `backups/NAME`, `s3://bucket/prefix/NAME`. Without a name: the place itself. */
+  /** A file's location, for messages and commands: `backups/NAME`, `s3://bucket/prefix/NAME`. Without a name, returns the folder or prefix. */
   locate(name?: string): string;
-  /** Complete files directly in the place, in no order. Empty where nothing was written yet. */
+  /** Lists the complete files, unordered and without subfolders. Empty if nothing was written yet. */
   list(): Promise<readonly StoredFile[]>;
-  /** The names of the partial files that killed runs have left. Absent where a place shows none. */
+  /** Lists the partial files left by killed runs. Absent if the storage never exposes partial files. */
   listUnfinished?(): Promise<readonly string[]>;
   /** Undefined when there is no such file. */
   find(name: string): Promise<StoredFile | undefined>;
@@ -28,5 +28,5 @@ export interface BackupPlace {
   remove(name: string): Promise<void>;
 }
 
-/** The place protects the file against deletion for now, as a bucket with Object Lock does. */
+/** The storage currently protects the file against deletion, as a bucket with Object Lock does. */
 export class RetainedError extends IchorError {}

@@ -12,20 +12,20 @@ export interface S3Access {
   readonly endpoint: string;
   readonly region: string;
   readonly bucket: string;
-  /** Without slashes at its ends; may be empty. */
+  /** Has no leading or trailing slash; may be empty. */
   readonly prefix: string;
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly fetch: (url: string, init?: RequestInit) => Promise<Response>;
   readonly signal: AbortSignal;
-  /** Times the pauses between attempts. The default is this computer's. */
+  /** Times the pauses between attempts. Default: the wall clock. */
   readonly clock?: Clock;
 }
 
-/** The smallest that S3 takes. With its 10,000 parts a file can have 48 GiB; etcd advises 8. */
+/** S3's minimum part size. With at most 10,000 parts, a file can have 48 GiB; etcd recommends at most 8 GiB. */
 const PART_BYTES = 5 * 2 ** 20;
 const ATTEMPTS = 3;
-/** The pauses before the further attempts of a request that the store throttles, unless it asks for longer ones. */
+/** Backoff delays for a throttled request. A longer Retry-After takes precedence. */
 const THROTTLE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000];
 const LONGEST_PAUSE_MS = 60_000;
 
@@ -75,7 +75,7 @@ export function createS3Place(access: S3Access): BackupPlace {
           requireCompleted(await client.completeMultipartUpload(key, upload, parts), locate(name)),
         );
       } catch (reason) {
-        // Also after Ctrl-C: a store keeps the parts, unseen, until the upload is aborted.
+        // Abort even after Ctrl-C: the store keeps the hidden parts until the upload is aborted.
         await clientOf(access, timeoutSignal(10_000))
           .abortMultipartUpload(key, upload)
           .catch(() => undefined);
@@ -152,7 +152,7 @@ async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   yield part.subarray(0, filled);
 }
 
-/** Stores answer 500 now and then, and close idle connections; their clients are expected to ask again. */
+/** Retries the call, since stores occasionally answer 500 or close idle connections. */
 async function retried<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {

@@ -1,4 +1,4 @@
-/** Intel AMT by WS-Management, with the messages of Intel's own library. No emulator exists, and this has never met a real machine. */
+/** Intel AMT over WS-Management, using the messages of Intel's library. Never tested on a real machine, and no emulator exists. */
 import type * as Wsman from '@device-management-toolkit/wsman-messages';
 import { optional } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
@@ -10,7 +10,7 @@ type Message = (messages: { cim: Wsman.CIM.Messages; amt: Wsman.AMT.Messages }) 
 
 /** CIM's power states. 6 and 8 are "off"; the others between them are kinds of sleep. */
 const [ON, OFF] = [2, 8] as const;
-/** AMT refuses a Put that has them. */
+/** Read-only settings. AMT rejects a Put that contains them. */
 const READ_ONLY =
   /^(WinREBootEnabled|UEFILocalPBABootEnabled|UEFIHTTPSBootEnabled|SecureBootControlEnabled|BootguardStatus|OptionsCleared|BIOSLastStatus|UefiBootParametersArray)$/i;
 const NEXT_SINGLE_USE = 1;
@@ -41,7 +41,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
     await send(({ cim }) => cim.BootConfigSetting.ChangeBootOrder(), signal);
     const settings = settingsIn(await send(({ amt }) => amt.BootSettingData.Get(), signal));
     const wanted = { ...settings, BIOSPause: false, BIOSSetup: source === 'bios', BootMediaIndex: 0 } as const;
-    // The other settings go back as text, whichever of them this version of AMT has.
+    // The other settings vary by AMT version, and are sent back unchanged as strings.
     await send(({ amt }) => amt.BootSettingData.Put(wanted as Wsman.AMT.Models.BootSettingData), signal);
     if (source === undefined) return;
     await send(
@@ -76,7 +76,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
   };
 }
 
-/** Only elements without children are read, and their text goes back as it came. */
+/** Matches leaf elements only. Their text is not unescaped, so it can be sent back unchanged. */
 const LEAF = /<(?:\w+:)?(\w+)(?:\s[^>]*)?>([^<]*)<\//g;
 
 function elementOf(xml: string, name: string): string | undefined {

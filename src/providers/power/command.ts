@@ -1,4 +1,4 @@
-/** The user's own programs. They get the node and their secrets in the environment, and never a shell. */
+/** Power control by the user's own programs. They run without a shell, and get the node's name and their secrets in the environment. */
 import { IchorError } from '../../base/errors.ts';
 import type { PowerCommands } from '../../spec/power.ts';
 import { quoted, within } from './device.ts';
@@ -31,7 +31,7 @@ export function createCommands(commands: PowerCommands, { wire, clock, env, secr
   };
   const read = async (signal: AbortSignal): Promise<PowerReading> => {
     const line = await run('status', signal);
-    // `Chassis Power is on` will do.
+    // Only the last word counts, as in `Chassis Power is on`.
     const word = /\b(on|off)$/i.exec(line)?.[1]?.toLowerCase();
     return word === 'on' || word === 'off' ? { state: word } : { state: 'unknown', detail: `it printed "${line}"` };
   };

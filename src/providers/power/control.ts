@@ -1,6 +1,6 @@
 /**
- * The power of one machine, by all its methods: each action is taken by the first that can do it and answers. Before it, the machine's identity
- * is compared; after it, the effect is read back. An action resolves with false where only a person can do it.
+ * Controls one machine's power. Each action uses the first method that supports it and responds. The machine's identity is verified before the
+ * action, and the effect is read back afterwards. An action resolves with false if it must be done by hand.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -18,7 +18,7 @@ import {
 export interface PowerCall {
   readonly signal: AbortSignal;
   report(message: string): void;
-  /** Throws if a method controls another machine than is meant. */
+  /** Throws if a method controls the wrong machine. */
   verify(methods: readonly MethodReport[]): void;
 }
 
@@ -44,9 +44,9 @@ export class PowerControl {
   readonly #methods: readonly PowerMethod[];
   readonly #clock: Clock;
   readonly #offMs: number;
-  /** A second try may lock the account. */
+  /** Methods whose login was refused. They are not retried, since that may lock the account. */
   readonly #refusedLogins = new Map<PowerMethod, MethodReport>();
-  /** Wake-on-LAN cannot fail. If the machine stays off, the next call takes the next method. */
+  /** Methods already used to power on. Wake-on-LAN never reports failure, so if the machine stays off, the next call tries the next method. */
   readonly #startedBy = new Set<PowerMethod>();
 
   constructor(methods: readonly PowerMethod[], { clock, offMs }: { readonly clock: Clock; readonly offMs: number }) {
@@ -55,12 +55,12 @@ export class PowerControl {
     this.#offMs = offMs;
   }
 
-  /** Rejects only when stopped: a method that fails is reported as such. */
+  /** Rejects only when aborted. A method's failure is part of its report. */
   read(signal: AbortSignal): Promise<readonly MethodReport[]> {
     return Promise.all(this.#methods.map((method) => this.#report(method, signal)));
   }
 
-  /** Succeeds if it is on already. */
+  /** Succeeds if the machine is already on. */
   async on(call: PowerCall): Promise<boolean> {
     let all = await this.survey(call);
     if (stateOf(all) === 'on') return true;
@@ -83,7 +83,7 @@ export class PowerControl {
     return by !== undefined;
   }
 
-  /** Succeeds if it is off already. */
+  /** Succeeds if the machine is already off. */
   async off(verb: 'off' | 'shutDown', call: PowerCall): Promise<boolean> {
     const all = await this.survey(call);
     if (stateOf(all) === 'off') return true;
@@ -92,8 +92,8 @@ export class PowerControl {
   }
 
   /**
-   * Takes the power away for `offMs`, which a warm reset does not. `isGentle`: by the power button, where a method has one. Resolves with what
-   * is left to a person.
+   * Powers the machine off for `offMs`, unlike a warm reset. `isGentle` uses the power button if the method supports it. Resolves with the
+   * action that remains to be done by hand, if any.
    */
   async cycle(call: PowerCall, { isGentle = false, whileOff }: CycleOptions = {}): Promise<'cycle' | 'on' | undefined> {
     const all = await this.survey(call);
@@ -125,7 +125,7 @@ export class PowerControl {
     );
   }
 
-  /** The method that has done it; undefined when there is none to try. Rejects with the first failure when all fail. */
+  /** Tries the methods in order, and returns the first that succeeds; undefined if `able` is empty. Rejects with the first failure if all fail. */
   async first(
     able: readonly Usable[],
     call: PowerCall,
@@ -148,7 +148,7 @@ export class PowerControl {
     return undefined;
   }
 
-  /** The reading decides, not the answer: an answer may be lost, and some devices accept an order and ignore it. */
+  /** Sends a command, and judges success by reading the state back. A response may be lost, and some devices accept a command but ignore it. */
   async perform(
     method: PowerMethod,
     { signal }: Pick<PowerCall, 'signal'>,
@@ -164,9 +164,9 @@ export class PowerControl {
     if (failure !== undefined) throw failure;
     throw new IchorError(
       'failed',
-      `${METHOD_TITLES[method.name]} accepted the order, but does not show its effect after ${ms / 1000} s`,
+      `${METHOD_TITLES[method.name]} accepted the command, but does not show its effect after ${ms / 1000} s`,
       {
-        hint: '`ichor power status` shows what it reports now. A BMC that ignores orders often needs a reset.',
+        hint: '`ichor power status` shows what it reports now. A BMC that ignores commands often needs a reset.',
       },
     );
   }
@@ -186,7 +186,7 @@ export class PowerControl {
     await this.perform(method, call, { isDone: ({ isCut }) => isCut !== true, ms: this.#offMs + READ_BACK_MS });
   }
 
-  /** Network card and BMC have just got their power back. */
+  /** Waits for the network card and the BMC to start after power is restored. */
   async #awaitDevices(call: PowerCall): Promise<readonly Usable[]> {
     await sleep(this.#clock, 10_000, call.signal);
     const answer = async (): Promise<boolean> =>

@@ -1,4 +1,4 @@
-/** What the methods share: deadlines, errors that name the device, and HTTP with Basic or Digest authentication. */
+/** Helpers shared by the power methods: deadlines, errors that name the device, and HTTP with Basic or Digest authentication. */
 import { createHash, randomUUID } from 'node:crypto';
 import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
 import { fieldsOf, optional, type Fields } from '../../base/record.ts';
@@ -9,7 +9,7 @@ import type { Device, DeviceKind } from '../../spec/power.ts';
 import { METHOD_TITLES } from './port.ts';
 import type { DeviceAccess, HttpReply, Login } from './wire.ts';
 
-/** BMCs are slow. A read is given less, since `status` waits for it. */
+/** BMCs are slow. Reads get a shorter timeout, since `status` waits for them. */
 export const READ_MS = 15_000;
 export const ORDER_MS = 60_000;
 
@@ -22,7 +22,7 @@ export interface HttpCall {
 }
 
 export interface HttpDevice {
-  /** Any status but 401. */
+  /** Throws on status 401, and resolves with any other response. */
   send(call: HttpCall, signal: AbortSignal): Promise<HttpReply>;
   /** The body of a successful answer. */
   json(call: HttpCall, signal: AbortSignal): Promise<Fields>;
@@ -33,7 +33,7 @@ export function labelOf(kind: DeviceKind, { host, port }: Device): string {
   return `${METHOD_TITLES[kind]} at ${[80, 443, 623].includes(port) ? host : socketKey(host, port)}`;
 }
 
-/** Text of a device, for a message. */
+/** Sanitises and shortens a device's text for use in a message. */
 export function quoted(text: string): string {
   return visibleText(text.trim().replaceAll(/\s+/g, ' ')).slice(0, 200);
 }
@@ -71,7 +71,7 @@ export async function within<T>(
   }
 }
 
-/** Asks until the answer is true, for at most `ms`: quickly at first, then every five seconds. */
+/** Polls until `isSo` is true, for at most `ms`: every second at first, then every five seconds. */
 export async function eventually(
   clock: Clock,
   ms: number,
@@ -95,7 +95,7 @@ export function parseJson(text: string): Fields | undefined {
   }
 }
 
-/** `basic` sends the login at once; `challenge` as the device asks for it; with `none` the caller puts it into the call. */
+/** `basic` sends the login with the first request, and `challenge` after a 401. With `none`, the caller adds the login to the request. */
 export function createHttpDevice(
   kind: DeviceKind,
   device: Device,
@@ -128,7 +128,7 @@ export function createHttpDevice(
     async json(call, signal) {
       const { status, body } = await send(call, signal);
       if (status === 403) throw refusedLogin(kind, label);
-      // Neither path nor body: Tasmota has the password in its query, and error pages repeat it.
+      // The error omits the path and the body: Tasmota's query contains the password, and error pages repeat it.
       const fields = status < 300 ? parseJson(body) : undefined;
       if (fields !== undefined) return fields;
       const what = status < 300 ? 'no JSON' : `the status ${status}`;

@@ -1,4 +1,4 @@
-/** A BMC with IPMI 2.0, by `ipmitool`. It exits with 0 also when the BMC refuses, so only the expected line counts as success. */
+/** IPMI 2.0 through `ipmitool`. The tool exits with 0 even if the BMC refuses, so only the expected output counts as success. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
@@ -7,7 +7,10 @@ import { labelOf, ORDER_MS, quoted, refusedLogin, within } from './device.ts';
 import type { BootSource, ControlledMachine, PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess, ProgramResult } from './wire.ts';
 
-/** The word of `chassis bootdev`, and bits 5 to 2 of the second byte of the boot flags. `floppy` means any removable medium. */
+/**
+ * Each boot source with its `chassis bootdev` argument and its selector (bits 5 to 2 of the boot flags' second byte). `floppy` means any
+ * removable medium.
+ */
 const DEVICES: readonly (readonly [BootSource, string, number])[] = [
   ['pxe', 'pxe', 1],
   ['disk', 'disk', 2],
@@ -19,7 +22,7 @@ const DEVICES: readonly (readonly [BootSource, string, number])[] = [
 const SUPERMICRO = /^Manufacturer ID\s*: (10876|47488)\b/m;
 const SUPERMICRO_UEFI_DISK = ['raw', '0x00', '0x08', '0x05', '0xa0', '0x24', '0x00', '0x00', '0x00'];
 
-/** A BMC has few sessions, and frees those of other clients by itself. */
+/** Retry delays while the BMC has no free session. It has few, but other clients' sessions expire. */
 const BUSY_PAUSES_MS = [2_000, 5_000, 10_000];
 
 export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
@@ -49,13 +52,13 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
       sources: [...new Set(DEVICES.map(([source]) => source))],
       isReadBack: true,
       async set({ source }, signal) {
-        // Else the BMC forgets the choice after 60 s, and a shutdown takes longer. Some BMCs refuse this.
+        // Disable the 60 s timeout of the boot override, since a shutdown takes longer. Some BMCs refuse this.
         await tool.run(['raw', '0x00', '0x08', '0x03', '0x08'], signal);
         if (source === 'disk' && SUPERMICRO.test((await tool.run(['mc', 'info'], signal)).stdout)) {
           await tool.run(SUPERMICRO_UEFI_DISK, signal);
           return;
         }
-        // Without `efiboot` it asks for a legacy boot, which UEFI-only boards ignore.
+        // Without `efiboot`, ipmitool requests a legacy boot, which UEFI-only boards ignore.
         await bootdev([DEVICES.find(([one]) => one === source)?.[1] ?? 'none', 'options=efiboot'], signal);
       },
       clear: (signal) => bootdev(['none'], signal),
@@ -81,14 +84,14 @@ class Ipmitool {
   readonly #device: Device;
   readonly #access: DeviceAccess;
   readonly #label: string;
-  /** In the order in which they are tried. The one that has worked comes first. */
+  /** The session options to try, in order. The last working one comes first. */
   #sessions: readonly SessionOptions[];
 
   constructor(device: Device, access: DeviceAccess) {
     this.#device = device;
     this.#access = access;
     this.#label = labelOf('ipmi', device);
-    // New BMCs take only suite 17, and old ones only 3. To let ipmitool find out costs ten seconds a call.
+    // New BMCs accept only suite 17, and old ones only 3. ipmitool's auto-detection costs ten seconds per call.
     const suites = device.cipherSuite === undefined ? [17, 3] : [device.cipherSuite];
     this.#sessions = ['ADMINISTRATOR', 'OPERATOR'].flatMap((level) => suites.map((suite) => ({ suite, level })));
   }
@@ -103,7 +106,7 @@ class Ipmitool {
     });
   }
 
-  /** Rejects unless there was a session. */
+  /** Rejects if no session could be established. */
   async run(words: readonly string[], signal: AbortSignal): Promise<ProgramResult> {
     for (const session of this.#sessions) {
       const result = await this.#callWhenFree(session, words, signal);
@@ -112,7 +115,7 @@ class Ipmitool {
         this.#sessions = [...new Set([session, ...this.#sessions])];
         return result;
       }
-      // Some BMCs say `invalid role` of a cipher suite, so the words do not tell which of the two options is wrong.
+      // Some BMCs report `invalid role` for a wrong cipher suite, so the error does not show which option is wrong.
       if (/algorithm|cipher suite|Privilege Level|\brole\b/i.test(stderr)) continue;
       if (stderr.includes('RAKP')) throw refusedLogin('ipmi', this.#label);
       throw new IchorError('unreachable', `${this.#label}: it does not answer`, {
@@ -144,7 +147,7 @@ class Ipmitool {
     const { wire, clock, login } = this.#access;
     const { username = '', password = '' } = (await login()) ?? {};
     const { host, port } = this.#device;
-    // Only with -v a wrong password reads differently from silence. -E takes the password from the environment.
+    // -v is needed to distinguish a wrong password from no response. -E reads the password from the environment.
     const session = ['-v', '-I', 'lanplus', '-H', host, '-p', String(port), '-U', username, '-E'];
     const command = ['ipmitool', ...session, '-L', level, '-C', String(suite), '-N', '2', '-R', '2', ...words];
     const env = { IPMITOOL_PASSWORD: password, LC_ALL: 'C' };

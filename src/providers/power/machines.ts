@@ -1,4 +1,4 @@
-/** Puts the methods of each node together, the most capable first. Nothing is opened or asked before a node is used. */
+/** Assembles each node's power methods, the most capable first. No secret is read and no device contacted until the node is used. */
 import { IchorError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import { bitsOf, parseCidr, type Cidr } from '../../spec/ip.ts';
@@ -27,7 +27,7 @@ export interface PowerParts {
   readonly authority: (path: string) => Promise<string>;
   readonly bootServer: (node: string) => BootServer;
   readonly machines?: NodeMachines | undefined;
-  /** In place of every login of the file. */
+  /** Replaces every login in the cluster file. */
   readonly sampleLogin?: Login | undefined;
 }
 
@@ -37,7 +37,7 @@ export interface MachinePower {
   read(signal: AbortSignal): Promise<PowerReport>;
 }
 
-/** Always the same object for a node. */
+/** Returns a node's power control, cached per node. */
 export type PowerOf = (node: NodeSpec) => MachinePower;
 
 export function createPowerOf(parts: PowerParts): PowerOf {
@@ -99,7 +99,7 @@ function accessOf(
     async login() {
       // An empty host would mean this computer.
       if (host === '')
-        throw new IchorError('invalid-input', `\`power.${kind}.address\` is no address`, {
+        throw new IchorError('invalid-input', `\`power.${kind}.address\` is not a valid address`, {
           hint: 'Write HOST, HOST:PORT or a URL.',
         });
       if (sampleLogin !== undefined || login === undefined) return sampleLogin;
@@ -108,7 +108,7 @@ function accessOf(
       const colon = text.indexOf(':');
       if (colon >= 0) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
       throw new IchorError('secret-unavailable', `the secret of \`power.${kind}.credentials\` is not USER:PASSWORD`, {
-        hint: 'Put the user before it, or write `credentials: {username: …, password: …}`.',
+        hint: 'Put the user name and a colon before the password, or write `credentials: {username: …, password: …}`.',
       });
     },
   };

@@ -1,6 +1,6 @@
 /**
- * The source of a machine's next boot: a BMC's override, its virtual drive, and an order to the boot server. Whatever was set is remembered and
- * taken back, because an override that is left armed fires at some later cold start.
+ * Sets a machine's next boot source through a BMC override, virtual media and the boot server. Every setting is tracked and undone, because a
+ * leftover override would fire at a later cold start.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { PowerCall, PowerControl } from './control.ts';
@@ -9,13 +9,13 @@ import { METHOD_TITLES, type BootChoice, type BootServer, type PowerMethod } fro
 export interface NextBootParts {
   readonly control: PowerControl;
   readonly server: BootServer;
-  /** How long an order to the boot server holds. */
+  /** How long an order to the boot server stays valid. */
   readonly forMs: number;
 }
 
 const READ_BACK_MS = 20_000;
 
-/** For a machine that tries the network first. `NextBoot` gives the order, as it does beside a BMC. */
+/** The method for a machine that boots from the network first. It has no `set`: `NextBoot` instructs the boot server, as it does with a BMC. */
 export function createNetboot(server: BootServer): PowerMethod {
   return {
     name: 'netboot',
@@ -42,7 +42,7 @@ export class NextBoot {
     this.#parts = parts;
   }
 
-  /** Resolves with the method that has set it; undefined where a person must choose in the boot menu. */
+  /** Resolves with the method that set the boot source; undefined if the user must choose it in the boot menu. */
   async choose(choice: BootChoice, call: PowerCall, { wipes = false } = {}): Promise<PowerMethod | undefined> {
     const by = await this.override(choice, call);
     const { source } = choice;
@@ -61,7 +61,7 @@ export class NextBoot {
     });
   }
 
-  /** Only the firmware's choice. It may be repeated. */
+  /** Sets only the firmware's boot override, without the boot server. Safe to repeat. */
   async override(choice: BootChoice, call: PowerCall): Promise<PowerMethod | undefined> {
     const { control } = this.#parts;
     const { source, url } = choice;
@@ -70,7 +70,7 @@ export class NextBoot {
       const { insert, set, isReadBack } = method.boot ?? {};
       if (source === 'cd' && url !== undefined && insert !== undefined && !this.#inserted.has(method)) {
         call.report(`inserting the ISO by ${METHOD_TITLES[method.name]}`);
-        // Before the call: its answer may be lost.
+        // Record the insert before the call, since the response may be lost.
         this.#inserted.add(method);
         await insert(url, call.signal);
       }
@@ -84,7 +84,7 @@ export class NextBoot {
     });
   }
 
-  /** Takes back all that was set and not used up. Resolves with what could not be taken back, in words. */
+  /** Undoes every setting that is still active. Resolves with a message for each one that could not be undone. */
   async release(signal: AbortSignal): Promise<readonly string[]> {
     const problems: string[] = [];
     const attempt = (what: string, work: Promise<void> | undefined): Promise<unknown> | undefined =>

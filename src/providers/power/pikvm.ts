@@ -1,4 +1,7 @@
-/** A PiKVM by its own API: its Redfish accepts a boot override and ignores it. It has a virtual drive, but the firmware's order decides what boots. */
+/**
+ * PiKVM through its native API, because its Redfish API silently ignores boot overrides. It has a virtual drive, but the firmware's boot order
+ * decides what boots.
+ */
 import { createHash } from 'node:crypto';
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
@@ -30,7 +33,7 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
       if (stored !== undefined) await post(`msd/remove?image=${image}`, signal);
       const path = `/api/msd/write_remote?url=${encodeURIComponent(url)}&image=${image}`;
       const { status, body } = await device.send({ method: 'POST', path, timeoutMs: DOWNLOAD_MS }, signal);
-      // It reports its progress line by line, and a failure in the last one.
+      // PiKVM streams progress lines; the last one reports success or failure.
       if (status >= 300 || parseJson(body.trim().split('\n').at(-1) ?? '')?.['ok'] !== true)
         throw device.error(
           'failed',

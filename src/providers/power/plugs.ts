@@ -47,7 +47,7 @@ const LONGEST_DELAY_MS = 360_000;
 const DELAY_COUNT = 20;
 const COMMANDS_OF_A_READ = 3;
 
-/** Any command from any client ends the current `Delay`. So the time is split into short ones, with spares for Ichor's own read-back. */
+/** Any command from any client ends the current `Delay`. So the wait is split into short delays, with extra ones for Ichor's own read-back. */
 function delaysOf(ms: number): readonly string[] {
   const eachMs = Math.min(LONGEST_DELAY_MS, Math.max(200, Math.ceil(ms / DELAY_COUNT / 100) * 100));
   return Array.from({ length: Math.ceil(ms / eachMs) + COMMANDS_OF_A_READ }, () => `Delay ${eachMs / 100}`);

@@ -1,6 +1,7 @@
 /**
- * The port to whatever powers one machine: a BMC, a plug, a hypervisor, a program. A method has only the calls that its device can do, and
- * each just sends its order. `control.ts` combines the methods of a node, compares the machine's identity and reads every action back.
+ * The interface to whatever powers one machine: a BMC, plug, hypervisor or program. A method implements only the calls that its device
+ * supports, and each just sends a command. `control.ts` combines a node's methods, verifies the machine's identity and reads every action
+ * back.
  */
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { DeviceKind } from '../../spec/power.ts';
@@ -12,7 +13,7 @@ export type BootSource = 'disk' | 'pxe' | 'http' | 'usb' | 'cd' | 'bios';
 
 export interface BootChoice {
   readonly source: BootSource;
-  /** Of the ISO for `cd`; of the boot file for `http`, where DHCP does not name it. */
+  /** The ISO's URL for `cd`. For `http`, the boot file's URL if DHCP does not supply it. */
   readonly url?: string | undefined;
 }
 
@@ -25,10 +26,10 @@ export interface PowerMethod {
   readonly off?: Order | undefined;
   /** Presses the power button, which makes Talos shut down. */
   readonly shutDown?: Order;
-  /** Only plugs have it. */
+  /** Outlet control, for plugs only. */
   readonly outlet?: {
     readonly restore: Order;
-    /** The plug itself switches on again, also if Ichor is killed or loses its network meanwhile. */
+    /** The plug's own timer restores power, even if Ichor is killed or loses its network meanwhile. */
     cycle(offMs: number, signal: AbortSignal): Promise<void>;
   };
   readonly boot?: BootControl | undefined;
@@ -36,12 +37,12 @@ export interface PowerMethod {
 
 type Order = (signal: AbortSignal) => Promise<void>;
 
-/** Chooses the source of the next start through the firmware, once. */
+/** Sets a one-time boot source in the firmware. */
 export interface BootControl {
   readonly sources: readonly BootSource[];
   /** `read` shows the choice as `nextBoot`. */
   readonly isReadBack: boolean;
-  /** A reboot by the operating system may not use the choice. */
+  /** True if a warm reboot might ignore the boot override. */
   readonly needsPowerOff?: true;
   readonly set?: (choice: BootChoice, signal: AbortSignal) => Promise<void>;
   readonly clear?: Order;
@@ -53,7 +54,7 @@ export type PowerState = 'on' | 'off' | 'unknown';
 
 export interface PowerReading {
   readonly state: PowerState;
-  /** What else the device says: `outlet on, 41 W`. */
+  /** Additional status from the device: `outlet on, 41 W`. */
   readonly detail?: string;
   /** The Proxmox host that has the VM now. */
   readonly host?: string;
@@ -66,11 +67,11 @@ export interface PowerReading {
   readonly boots?: readonly BootSource[];
 }
 
-/** In lower case, but for the serial number. */
+/** The machine's identifiers, in lower case except for the serial number. */
 export interface ControlledMachine {
   readonly uuid?: string;
   readonly serial?: string;
-  /** Some of its network cards. */
+  /** MAC addresses; the list may be incomplete. */
   readonly macs?: readonly string[];
   /** The file names this very system, or Ichor has created it. */
   readonly isPinned?: true;
@@ -78,7 +79,7 @@ export interface ControlledMachine {
 
 export type PowerVerb = 'on' | 'off' | 'shutDown';
 
-/** What one method can do at present, and what it says. Plain data. */
+/** One method's current capabilities and reading, as plain data. */
 export interface MethodReport {
   readonly method: MethodName;
   readonly can: readonly PowerVerb[];
@@ -88,15 +89,15 @@ export interface MethodReport {
 }
 
 export interface PowerReport {
-  /** The preferred one first. Empty: only a person can switch the machine. */
+  /** The methods in order of preference. Empty if the machine can only be switched by hand. */
   readonly methods: readonly MethodReport[];
   /** How often the boot server has served the machine a wiping boot. */
   readonly wipes: number;
 }
 
-/** `ichor serve netboot`, as far as one machine is concerned. */
+/** One machine's view of `ichor serve netboot`. */
 export interface BootServer {
-  /** Holds for one boot, and ends by itself after `forMs`. False, and nothing is ordered, when no server takes it. */
+  /** Orders one boot; the order expires after `forMs`. Resolves with false if no server accepts it. */
   order(boot: 'talos' | 'wipe' | 'disk', forMs: number, signal: AbortSignal): Promise<boolean>;
   withdraw(): Promise<void>;
   read(): Promise<{ readonly order: 'talos' | 'wipe' | 'disk' | undefined; readonly wipes: number }>;
@@ -115,7 +116,7 @@ export const METHOD_TITLES: Readonly<Record<MethodName, string>> = {
   netboot: 'the boot server',
 };
 
-/** By the first method that knows. */
+/** The power state according to the first method that reports one. */
 export function powerStateOf({ methods }: Pick<PowerReport, 'methods'>): { state: PowerState; by?: MethodName } {
   const known = methods.find(({ reading }) => reading !== undefined && reading.state !== 'unknown');
   return known?.reading === undefined ? { state: 'unknown' } : { state: known.reading.state, by: known.method };

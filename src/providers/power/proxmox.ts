@@ -1,4 +1,7 @@
-/** A node's VM. Proxmox has no one-time boot, so it offers none: a VM with an empty disk boots its ISO by itself. */
+/**
+ * Power control for a node's VM. There is no boot control, since Proxmox has no one-time boot; a VM with an empty disk falls through to its
+ * ISO.
+ */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { NodeSpec } from '../../spec/model.ts';

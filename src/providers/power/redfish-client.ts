@@ -1,6 +1,6 @@
 /**
- * Redfish's rules for requests: redirects, ETags, tasks and errors. Each request has the login: a session would hold one of the BMC's few
- * slots after a killed run.
+ * A Redfish client that handles redirects, ETags, tasks and errors. Each request carries the login, because a killed run's session would
+ * occupy one of the BMC's few slots.
  */
 import type { IchorError } from '../../base/errors.ts';
 import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
@@ -9,7 +9,7 @@ import { createHttpDevice, eventually, parseJson, quoted, type HttpDevice } from
 import type { DeviceAccess, HttpReply } from './wire.ts';
 
 const HEADERS = { accept: 'application/json', 'accept-encoding': 'identity', 'odata-version': '4.0' };
-/** iDRAC is not ready, or has just powered off; iLO is in its POST. */
+/** Temporary errors: iDRAC is not ready or has just powered off, or iLO is in its POST. */
 const BUSY = /SYS518|ActionParameterValueConflict|InvalidOperationForSystemState|UnableToModifyDuringSystemPOST/;
 const BUSY_MS = 3 * 60_000;
 const TASK_MS = 5 * 60_000;
@@ -44,11 +44,11 @@ export class RedfishClient {
     const fields = parseJson(reply.body);
     if (!isAccepted(reply)) throw this.refusal(`to show ${quoted(path)}`, reply);
     if (fields === undefined)
-      throw this.error('failed', `${quoted(path)} is no JSON`, 'Check that this address is a BMC with Redfish.');
+      throw this.error('failed', `${quoted(path)} is not JSON`, 'Check that this address is a BMC with Redfish.');
     return { path, fields, etag: reply.headers['etag'] ?? textField(fields, '@odata.etag') };
   }
 
-  /** One after the other: a BMC takes one request at a time. Empty where there is no such collection. */
+  /** Fetches a collection's members sequentially, since a BMC handles one request at a time. Empty if `path` is undefined. */
   async members(path: string | undefined, signal: AbortSignal): Promise<readonly Resource[]> {
     const found: Resource[] = [];
     const links = path === undefined ? [] : listField((await this.get(path, signal)).fields, 'Members');
@@ -56,7 +56,7 @@ export class RedfishClient {
     return found;
   }
 
-  /** The caller judges the answer. Some BMCs refuse their own weak ETag, and some any. */
+  /** Tries the ETag, then its strong form, then none: some BMCs reject their own weak ETag, and some reject any. The caller checks the status. */
   async patch({ path, etag }: Resource, body: Fields, signal: AbortSignal): Promise<HttpReply> {
     for (const tag of new Set(etag === undefined ? [] : [etag, etag.replace(/^W\//, '')])) {
       const reply = await this.#change('PATCH', { path, body, tag }, signal);
@@ -97,7 +97,7 @@ export class RedfishClient {
     const hasEnded = await eventually(clock, TASK_MS, signal, async () => {
       reply = await this.#send('GET', monitor, signal);
       const state = textField(parseJson(reply.body) ?? {}, 'TaskState') ?? '';
-      // Some forget a task as soon as it has ended. The effect is read back in any case.
+      // Some BMCs delete a task as soon as it ends. The effect is read back anyway.
       if (reply.status === 404) reply = { ...reply, status: 200 };
       if (/Exception|Killed|Cancelled/.test(state)) reply = { ...reply, status: 500 };
       return reply.status !== 202 && !/New|Starting|Running|Pending/.test(state);
@@ -105,7 +105,7 @@ export class RedfishClient {
     return hasEnded ? reply : { ...reply, status: 504, body: 'its task did not end' };
   }
 
-  /** Links and redirects give only the path: the password goes to no other host. */
+  /** Uses only the path of a link or redirect, so that the password never goes to another host. */
   async #send(method: string, link: string, signal: AbortSignal, { body, tag }: Sent = {}): Promise<HttpReply> {
     const headers = { ...HEADERS, ...optional('if-match', tag), ...(body && { 'content-type': 'application/json' }) };
     const attempt = (to: string): Promise<HttpReply> => {

@@ -1,4 +1,4 @@
-/** Virtual media of a BMC. Vendors differ in where the drive is and what an insert must say, so each is tried in the order that works for most. */
+/** A BMC's virtual media. Vendors differ in the drive's location and the insert parameters, so the variants are tried, the most common first. */
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import { eventually, ORDER_MS } from './device.ts';
@@ -45,7 +45,7 @@ async function eject(parts: MediaParts, drive: Resource): Promise<Resource> {
   const { client, signal } = parts;
   if (drive.fields['Inserted'] !== true) return drive;
   const action = actionOf(drive, 'EjectMedia');
-  // The answer does not count: iLO complains and ejects.
+  // Ignore the response: iLO reports an error but still ejects.
   await (action === undefined
     ? client.patch(drive, { Image: null, Inserted: false }, signal)
     : client.post(action, {}, signal));

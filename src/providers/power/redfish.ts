@@ -7,7 +7,7 @@ import { isAccepted, linkOf, RedfishClient, type Resource } from './redfish-clie
 import { ejectMedia, insertMedia, type MediaParts } from './redfish-media.ts';
 import type { DeviceAccess, HttpReply } from './wire.ts';
 
-/** The first that the BMC allows. Supermicro's virtual drive is `UsbCd`. */
+/** Redfish targets per boot source; the first that the BMC allows is used. Supermicro's virtual drive is `UsbCd`. */
 const TARGETS: Readonly<Record<BootSource, readonly string[]>> = {
   disk: ['Hdd'],
   pxe: ['Pxe'],
@@ -129,7 +129,7 @@ class RedfishSystem {
     return { client: this.#client, clock: this.#access.clock, system: await this.#system(signal), signal };
   }
 
-  /** The first form that is accepted counts. iDRAC 10 and AMI take it only on a copy of the system for future settings. */
+  /** Tries each request body until one is accepted. iDRAC 10 and AMI accept it only on the system's pending-settings resource. */
   async #writeBoot(forms: readonly Fields[], what: string, signal: AbortSignal): Promise<void> {
     const system = await this.#system(signal);
     const refusals: HttpReply[] = [];
@@ -147,7 +147,7 @@ class RedfishSystem {
     throw this.#client.refusal(what, refusals[0] ?? { status: 0, headers: {}, body: '' });
   }
 
-  /** Never the first of several: that may be another blade. */
+  /** Finds the system resource. Throws if several match, since the first may be another blade. */
   async #system(signal: AbortSignal): Promise<Resource> {
     if (this.#path !== undefined) return this.#client.get(this.#path, signal);
     const { fields: root } = await this.#client.get('/redfish/v1/', signal);

@@ -1,4 +1,4 @@
-/** A wire that hands each call over as data. That is how a simulation gets them, in this process or over a socket. */
+/** A `PowerWire` that forwards each call as data to a simulation, in this process or over a socket. */
 import * as z from 'zod';
 import type { HttpRequest, PowerWire } from './wire.ts';
 

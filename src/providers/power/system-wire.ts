@@ -18,7 +18,7 @@ export interface ProgramPlace {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** No answer of a device is nearly as long. */
+/** The response size limit, far above any real device's response. */
 const LONGEST_ANSWER = 4 * 1024 * 1024;
 const WAKE_PORT = 9;
 
@@ -77,7 +77,7 @@ function run(
   });
 }
 
-/** Without a bound address the system picks one interface for 255.255.255.255, so each that fits gets a packet of its own. */
+/** An unbound socket sends to 255.255.255.255 on one interface only, so each matching interface gets its own packet. */
 async function broadcast(packet: Uint8Array, address: string | undefined): Promise<void> {
   const own = Object.values(networkInterfaces())
     .flatMap((list = []) => list)

@@ -1,10 +1,10 @@
-/** Wake-on-LAN. It can only power on, and learns nothing: the effect shows when Talos answers. */
+/** Wake-on-LAN. It can only power on, and gives no feedback: success shows when Talos answers. */
 import { sleep } from '../../base/system.ts';
 import { READ_MS, within } from './device.ts';
 import type { PowerMethod } from './port.ts';
 import type { DeviceAccess } from './wire.ts';
 
-/** UDP may lose one. */
+/** Packets are repeated, since UDP may lose some. */
 const REPEATS = 3;
 
 export function createWakeOnLan(

@@ -1,4 +1,4 @@
-/** All that power methods do to the outside world. A simulation replaces it whole, so that a rehearsal sends no packet and runs no program. */
+/** All I/O of the power methods. A simulation replaces it, so that a rehearsal sends no packet and runs no program. */
 import type { Clock } from '../../base/system.ts';
 
 export interface PowerWire {
@@ -6,7 +6,7 @@ export interface PowerWire {
   http(request: HttpRequest, signal: AbortSignal): Promise<HttpReply>;
   /** `env` adds to the environment. */
   run(command: readonly string[], env: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ProgramResult>;
-  /** Sends a UDP packet to port 9 of the address, and to all on the local network that has it. */
+  /** Sends a UDP packet to port 9 of the address, and broadcasts it on the local network that contains the address. */
   broadcast(packet: Uint8Array, address: string | undefined): Promise<void>;
 }
 
@@ -21,7 +21,7 @@ export interface HttpRequest {
   readonly body?: string | undefined;
 }
 
-/** Without any key the system's authorities decide. */
+/** How to verify the server. With no field set, the system's CAs are used. */
 export interface Trust {
   readonly fingerprint?: string | undefined;
   readonly caPem?: string | undefined;
@@ -48,7 +48,7 @@ export interface Login {
   readonly password: string;
 }
 
-/** What a method needs to talk to its device. Secrets and files are opened at the first call. */
+/** A method's dependencies for talking to its device. Secrets and files are read at the first call. */
 export interface DeviceAccess {
   readonly wire: PowerWire;
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-/** The ISO or disk image that a new machine starts from: on a storage of its host, downloaded by the host itself if it is not there. Nothing is overwritten. */
+/** Provides the ISO or disk image that a new VM boots from. The Proxmox host downloads it if its storage lacks it. Nothing is overwritten. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import type { ProxmoxSession, Volume } from './port.ts';
@@ -8,11 +8,11 @@ export interface ImageWish {
   readonly host: string;
   readonly content: 'iso' | 'import';
   readonly storage: string;
-  /** Of an Image Factory: `…/image/SCHEMATIC/v1.13.9/nocloud-amd64.iso`. */
+  /** An Image Factory URL: `…/image/SCHEMATIC/v1.13.9/nocloud-amd64.iso`. */
   readonly url: string;
 }
 
-/** The factory may have to make the image first. */
+/** The factory may have to build the image first. */
 const DOWNLOAD_MS = 30 * 60_000;
 /** Talos' ISOs have 100 MB and more; an error page that was saved as an image has a few bytes. */
 const LEAST_BYTES = 50_000_000;
@@ -41,17 +41,17 @@ export async function provideImage(
     );
   } catch (reason) {
     signal.throwIfAborted();
-    // Another host may have put it on a storage that they share.
+    // Not fatal yet: another host may have downloaded the image to a shared storage.
     failure = reason;
   }
   const loaded = await find();
   if (loaded === undefined)
-    throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded and is not on ${storage}`);
-  // The factory may say no more than what it gave.
+    throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded, but is not on ${storage}`);
+  // Keep the minimum size, in case the factory reports the size of a bad download.
   return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(parts, wish, signal)));
 }
 
-/** By schematic and version, so that a file of this name never has to change. */
+/** The name includes schematic and version, so its content never has to change. */
 function imageName(url: string): string {
   const [schematic = '', version = '', file = ''] = url.split('/').slice(-3);
   return `ichor-talos-${version}-${schematic.slice(0, 12)}-${file}`;
@@ -76,9 +76,9 @@ function checked({ id, sizeBytes }: Volume, leastBytes: number): string {
   if (sizeBytes >= leastBytes) return id;
   throw new IchorError(
     'failed',
-    `Proxmox: ${id} is no whole image: it has ${sizeBytes} bytes and should have ${leastBytes} or more`,
+    `Proxmox: ${id} is not a complete image: it has ${sizeBytes} bytes and should have ${leastBytes} or more`,
     {
-      hint: 'Remove that file in Proxmox, and look at what the factory answers there; it is downloaded again then.',
+      hint: 'Delete that file in Proxmox, and check what the factory sends to that host. The next run downloads it again.',
     },
   );
 }

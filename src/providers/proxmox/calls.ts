@@ -1,4 +1,4 @@
-/** Proxmox' changing calls, each followed to its end. The callers have checked that the VM is the right one. */
+/** Proxmox calls that change a VM, each awaited until its task ends. Callers must have verified the VM's identity. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { editedOptions, type HardwareEdit } from './hardware.ts';
@@ -6,7 +6,7 @@ import { read, type Reading, type Work } from './look.ts';
 import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 
-/** Allocating or copying disks on a slow storage; a guest that stops its pods. */
+/** Long enough to allocate or copy disks on slow storage, or for a guest to stop its pods. */
 const TASK_MS = 10 * 60_000;
 const POLL_MS = 2_000;
 
@@ -21,7 +21,7 @@ export async function start(work: Work, host: string): Promise<void> {
   try {
     await follow(work, `starting the machine ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
   } catch (reason) {
-    // Another client started it first, or an earlier call did whose answer was lost.
+    // The VM was started by another client, or by an earlier call whose response was lost.
     if (!messageOf(reason).includes('already running')) throw reason;
   }
   await awaitPower(work, host, true);
@@ -76,7 +76,7 @@ export async function update(work: Work, { host, digest }: Reading, change: Omit
   );
 }
 
-/** Makes those edits of the reading that `isChosen` accepts, and resolves with the VM as it is afterwards. */
+/** Applies the edits that `isChosen` accepts, and resolves with the updated VM. */
 export async function edit(work: Work, reading: Reading, isChosen: (edit: HardwareEdit) => boolean): Promise<Reading> {
   const { session, vmid, signal } = work;
   const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));

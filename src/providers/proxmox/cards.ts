@@ -1,11 +1,11 @@
-/** The network cards of a VM: which is which in the file, and whether their bridges can carry them. */
+/** Matches a VM's network cards to the cluster file, and checks their MTUs against the bridges. */
 import { IchorError } from '../../base/errors.ts';
 import type { CardSettings, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession, VmOptions } from './port.ts';
 import { macsOf } from './property-string.ts';
 import { DEFAULTS } from './vm-options.ts';
 
-/** Each card by its option, such as `net1`. */
+/** Cards are identified by their Proxmox option, such as `net1`. */
 export interface MatchedCards {
   readonly first: string;
   /** One for each entry of `nics`; undefined where the VM lacks the card. */

@@ -11,7 +11,7 @@ import { withMark } from './marker.ts';
 
 type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
 
-/** Only the differences with these keys are ended: the others may wait for a consent. */
+/** Only differences with these keys are applied; the others may still need consent. */
 export type PlannedChange = PlannedVm & { keys: readonly string[] };
 
 async function readSame(work: Work, planned: VmIdentity): Promise<Reading> {
@@ -64,11 +64,11 @@ export async function changeNetwork(
   );
 }
 
-/** What the lifecycle does for a cold change. */
+/** The lifecycle's callbacks for a change that needs a power-off. */
 export interface Guest {
   /** Drains the node. Resolves with the reason if it may not go down yet. */
   clear(): Promise<string | undefined>;
-  /** Shuts Talos down by its API. False when the node takes no such call, as in maintenance. */
+  /** Shuts Talos down through its API. False if the node does not accept the call, as in maintenance mode. */
   shutDown(): Promise<boolean>;
 }
 
@@ -83,7 +83,7 @@ export async function changeCold(work: Work, planned: PlannedChange, guest: Gues
     // An earlier step of the plan may have added the data disks of the file.
     const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
     refuseOther(work, whyNotPlanned(machine, { ...planned, volumes: [...planned.volumes, ...ownedVolumes(added)] }));
-    // HA would start a VM again that switches itself off.
+    // HA would restart a VM that powers itself off.
     if (machine.isHaManaged === true) await stop(work, host, true);
     else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
   }

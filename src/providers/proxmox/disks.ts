@@ -71,7 +71,7 @@ export function ownedVolumes(disks: readonly VmDisk[]): readonly string[] {
   return disks.flatMap(({ role, volume }) => (role === 'foreign' ? [] : volume)).toSorted();
 }
 
-/** Detaching such a volume does not delete it: another number owns it. */
+/** True for a volume of the CSI driver. Detaching does not delete it, because another VM id owns it. */
 export function isOfCsi({ role, volume }: VmDisk): boolean {
   return role === 'foreign' && /[:/]vm-\d+-pvc-/.test(volume);
 }
@@ -88,7 +88,7 @@ function driveOf(value: string): { readonly volume: string; readonly keys: Reado
   return { volume: first ?? keys['file'] ?? keys['volume'] ?? 'none', keys };
 }
 
-/** A volume belongs to the VM whose number is in its name. A linked clone's has its base before that: `base-900-disk-0/vm-301-disk-0`. */
+/** A volume belongs to the VM whose id is in its name. A linked clone's volume is prefixed with its base: `base-900-disk-0/vm-301-disk-0`. */
 function isOwned(vmid: number, volume: string): boolean {
   return !volume.startsWith('/') && new RegExp(`[:/]vm-${vmid}-[^/]*$`).test(volume);
 }

@@ -26,7 +26,7 @@ export function proxmoxErrorFrom(reason: unknown, { server, call, signal }: Prox
     : fail('interrupted', 'stopped by the caller');
 }
 
-/** For every answer that is no success. */
+/** Translates an unsuccessful response. */
 export function errorOfReply(reply: ProxmoxReply, { server, call }: ProxmoxCall): IchorError {
   const { code, hint } = verdictOf(reply);
   return new IchorError(
@@ -36,12 +36,12 @@ export function errorOfReply(reply: ProxmoxReply, { server, call }: ProxmoxCall)
   );
 }
 
-/** A missing machine is a 500 there, whose text names its configuration file (pve-guest-common AbstractConfig.pm). */
+/** Proxmox reports a missing VM as a 500 whose text names its config file (pve-guest-common AbstractConfig.pm). */
 export function isMissing({ status, reason }: ProxmoxReply): boolean {
   return status === 500 && /does not exist/.test(reason);
 }
 
-/** The API forwards a call to the host that it is about. That fails or hangs if the host is off, and cannot start if it was removed. */
+/** The API forwards a call to its target host. The call fails or hangs if that host is off, and the name lookup fails if it was removed. */
 export function mayBeHostDown(reason: unknown): boolean {
   return (
     reason instanceof IchorError &&
@@ -49,14 +49,14 @@ export function mayBeHostDown(reason: unknown): boolean {
   );
 }
 
-/** `unable to create VM 301 - VM 301 already exists on node 'atlas'`; `vmid: VM 301 already exists` of nextid. */
+/** Matches `unable to create VM 301 - VM 301 already exists on node 'atlas'`, and nextid's `vmid: VM 301 already exists`. */
 export function isTaken(reply: ProxmoxReply): boolean {
   return reply.status >= 400 && /already exists/.test(textOf(reply));
 }
 
 /**
- * The reason phrase, then what is wrong with each parameter. `message` in the body, which newer versions have besides, is the only text
- * where a proxy in between has dropped the phrase.
+ * The reason phrase, followed by each parameter's error. If a proxy dropped the phrase, falls back to the `message` that newer versions put in
+ * the body.
  */
 export function textOf({ reason, body }: ProxmoxReply): string {
   const { errors, message } = fieldsOf(body);
@@ -65,7 +65,7 @@ export function textOf({ reason, body }: ProxmoxReply): string {
   return [said || '(no text)', ...faults].join('; ');
 }
 
-/** Other operations that hold a lock, a host that forks too slowly, a cluster file system that is busy, a config that has changed since it was read. */
+/** Temporary errors: a held lock, a slow fork, a busy cluster file system, or a config that changed since it was read. */
 const BUSY = /got timeout|got no worker upid|lock request timeout|command timed out|checksum miss?match \(file change/;
 
 /** Temporary refusals, in an answer or at the end of a task: a later attempt may succeed. */
@@ -84,11 +84,11 @@ function verdictOf(reply: ProxmoxReply): Verdict {
     case 403:
       return {
         code: 'permission-denied',
-        hint: 'The text names path and privilege. A token with privilege separation has rights of its own, which its user must have as well: docs/guide/proxmox.md lists them.',
+        hint: 'Grant the privilege that the error names. With privilege separation, both the token and its user need each privilege: docs/guide/proxmox.md lists them.',
       };
     case 501:
       return { code: 'unsupported', hint: 'This version of Proxmox VE may be older than what Ichor knows.' };
-    // Pseudo codes of AnyEvent::HTTP: the host that was asked cannot reach the one that it is about.
+    // Pseudo codes of AnyEvent::HTTP: the API host cannot reach the target host.
     case 595:
     case 596:
       return { code: 'unreachable', hint: 'Is that host of the Proxmox cluster on?' };
@@ -106,7 +106,7 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
     const parsed: unknown = JSON.parse(value);
     return typeof parsed === 'object' ? fieldsOf(parsed ?? undefined) : {};
   } catch {
-    // No JSON: a page of a proxy.
+    // Not JSON, such as a proxy's error page.
     return {};
   }
 }

@@ -5,11 +5,11 @@ import { readAgain } from './calls.ts';
 import { ownedVolumes } from './disks.ts';
 import type { FoundMachine, Reading, Work } from './look.ts';
 
-/** The VM that a plan has seen. */
+/** The VM's identity at planning time. */
 export type PlannedVm = {
   vmid: number;
   uuid: string;
-  /** The volumes that it owns. Those of the CSI driver come and go, and are not compared. */
+  /** The volumes that the VM owns. The CSI driver's volumes come and go, and are not compared. */
   volumes: readonly string[];
 };
 
@@ -48,7 +48,10 @@ export function whyNotPlanned(machine: FoundMachine, planned: PlannedVm): string
   );
 }
 
-/** Why Proxmox would refuse to delete the VM, or its system disk. The plan asks this, and each step asks again. Only a person lifts these. */
+/**
+ * The reason why Proxmox would refuse to delete the VM or its system disk. Checked by the plan and again by each step. Only the user can
+ * remove these obstacles.
+ */
 export function whyKept(machine: FoundMachine, node: string, loses: 'vm' | 'disk'): IchorError | undefined {
   const { vmid, isProtected } = machine;
   if (isProtected !== true)

@@ -1,4 +1,7 @@
-/** Differences between an existing VM and the file, and the edit that ends each. Only settings that the file names are compared. */
+/**
+ * Finds the differences between an existing VM and the cluster file, and the edit that resolves each. Only settings that the file names are
+ * compared.
+ */
 import type { CardSettings, VirtualMachine } from '../../spec/virtual-machine.ts';
 import { matchCards } from './cards.ts';
 import { pciOption } from './devices.ts';
@@ -33,7 +36,7 @@ export interface HardwareEdit extends HardwareDifference {
 export interface HardwareWish {
   readonly vm: VirtualMachine;
   readonly hasGuestAgent?: boolean | undefined;
-  /** Of the node: the card that has one of them is compared. */
+  /** The node's MAC addresses, which identify its primary card. */
   readonly macs?: readonly string[];
   /** The value of `ipconfig0` that gives the node its address. */
   readonly address?: string | number | undefined;
@@ -54,7 +57,7 @@ export function hardwareEdits(
     // Proxmox could not hot-plug it. The next start applies the pending value.
     return waits ? { ...edit, change: 'cold' } : edit;
   });
-  // Such a value would take effect at the next power cut.
+  // Revert pending values that contradict the file; they would take effect at the next power cycle.
   const stray = later
     .filter(({ option }) => option in pending && !now.some((edit) => edit.option === option))
     .map((edit): HardwareEdit => ({ ...edit, from: `${edit.from} (pending)`, change: 'live', action: 'revert' }));
@@ -78,7 +81,7 @@ function editsOf(wish: HardwareWish, config: VmOptions, taken: readonly string[]
 
 type Wanted = string | number | undefined;
 
-/** Empty when the file does not name the setting, or the VM has it. */
+/** Returns an edit, unless the file omits the setting or the VM already matches. */
 function differs(
   key: string,
   [from, to]: readonly [string, Wanted],
@@ -228,7 +231,7 @@ function startupOf(text: string): string {
     .join(',');
 }
 
-/** A disk only grows, and none is removed. A disk that is larger than the file says, or that the file lacks, is no difference. */
+/** Disks are only grown or added. A disk that is larger than the file says, or that the file omits, is left alone. */
 function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
   const disks = disksOf(vm.vmid ?? 0, config);
   const wanted = vm.disks ?? [];

@@ -14,56 +14,56 @@ import { isOn, macsOf, parseProperties } from './property-string.ts';
 import { firstAddress } from './vm-options.ts';
 
 export type MachineLook =
-  /** No machine has its id. */
+  /** No VM has this id. */
   { readonly kind: 'absent'; readonly host: string; readonly vmid: number; readonly load?: HostLoad } | FoundMachine;
 
 export interface FoundMachine {
   readonly kind: 'there';
-  /** Absent when the token may not see it. */
+  /** Absent if the token may not see the VM. */
   readonly host?: string;
   readonly vmid: number;
   readonly name?: string;
-  /** Whether it has Ichor's mark, for exactly this node. */
+  /** True if the VM has Ichor's mark for exactly this node. */
   readonly isOurs: boolean;
-  /** It has the mark, but not the UUID that it was created or adopted with: a clone keeps the description. */
+  /** True for a clone: the VM has the mark, which is copied with the description, but a different UUID. */
   readonly isCopy?: true;
-  /** Another cluster that its mark names. */
+  /** Set if the VM's mark names another cluster. */
   readonly ofCluster?: string;
   readonly uuid?: string;
   readonly isRunning: boolean;
-  /** The operation that has locked it. */
+  /** The operation that has locked the VM. */
   readonly lock?: string;
   readonly isHaManaged?: true;
   readonly isProtected?: true;
   readonly macs: readonly string[];
   readonly disks: readonly VmDisk[];
-  /** The snapshot that its current state is based on. */
+  /** The snapshot that the VM's current state is based on. */
   readonly snapshot?: string;
-  /** The snapshots that use its system disk, or a former one that is still to be deleted. Absent if there are none. */
+  /** The snapshots that use the system disk, or a replaced one that awaits deletion. Absent if there are none. */
   readonly systemSnapshots?: readonly string[];
-  /** The ids of its replication jobs. Absent if there are none. */
+  /** The ids of the VM's replication jobs. Absent if there are none. */
   readonly replicationJobs?: readonly string[];
   readonly differences: readonly HardwareDifference[];
-  /** Settings of the file that only a new disk gets, in words. Absent if there are none. */
+  /** Descriptions of disk settings that differ from the file but apply only to new disks. Absent if there are none. */
   readonly unapplied?: readonly string[];
-  /** Of its host; read only when its memory differs from the file. */
+  /** The host's load; read only if the VM's memory differs from the file. */
   readonly load?: HostLoad;
 }
 
-/** One call of `NodeMachines`. */
+/** The context of one `NodeMachines` call. */
 export interface Work {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly session: ProxmoxSession;
   readonly node: NodeSpec;
   readonly vm: VirtualMachine;
-  /** As in the file. The VM may have moved. */
+  /** The host named in the file. The VM may have moved since. */
   readonly host: string;
   readonly vmid: number;
   readonly hasGuestAgent: boolean | undefined;
   readonly signal: AbortSignal;
   report(message: string): void;
-  /** Has the host download the node's ISO or disk image unless it has it, and resolves with the volume. */
+  /** Downloads the node's ISO or disk image to the host if needed, and resolves with its volume id. */
   provideImage(host: string): Promise<string>;
 }
 
@@ -77,7 +77,10 @@ export interface Reading {
   readonly edits: readonly HardwareEdit[];
 }
 
-/** For each request of a look: a server that does not answer must not delay a running cluster. It answers a wrong token only after 3 s. */
+/**
+ * The timeout of each read. It is short, so that a silent Proxmox does not delay a running cluster, but above the 3 s that rejecting a wrong
+ * token takes.
+ */
 const LOOK_MS = 10_000;
 
 export async function look(work: Work): Promise<MachineLook> {
@@ -90,7 +93,7 @@ export async function look(work: Work): Promise<MachineLook> {
   return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
 }
 
-/** `hidden`: the number is taken by something that the token may not see. */
+/** `hidden`: the id belongs to a guest that the token may not see. */
 export async function read(work: Work): Promise<Reading | 'absent' | 'hidden'> {
   const { session, host, vmid, signal } = work;
   const here = await readAt(work, host).catch((reason: unknown) => readAfterFailover(work, reason));
@@ -110,7 +113,7 @@ async function readAfterFailover(work: Work, failure: unknown): Promise<Reading>
   return moved;
 }
 
-/** A token with rights on a pool alone may not ask for a machine that is not in the pool, or does not exist yet. */
+/** A pool-scoped token is denied access to a VM that is outside the pool or does not exist yet. */
 async function configIfSeen({ session, vmid, signal }: Work, host: string): Promise<VmOptions | undefined> {
   try {
     return await session.config(host, vmid, { signal, timeoutMs: LOOK_MS });

@@ -28,11 +28,11 @@ export interface MachineParts {
 export interface BootImage {
   /** The address at the Image Factory of the ISO, or of the disk image with `source: qcow2`. */
   readonly iso: string;
-  /** Whether qemu-guest-agent is in it; undefined for a schematic of which only the id is known. */
+  /** Whether the image contains qemu-guest-agent; undefined if only the schematic's id is known. */
   readonly hasGuestAgent?: boolean;
 }
 
-/** A step's context is one. */
+/** A step's context satisfies this interface. */
 export interface Caller {
   readonly signal: AbortSignal;
   report(message: string): void;
@@ -44,11 +44,11 @@ export type PowerAction = 'on' | 'off' | 'shutdown' | 'reset';
 /** A call resolves when Proxmox shows its effect, or with the reason why it cannot continue for now. */
 export interface NodeMachines {
   look(node: NodeSpec, signal: AbortSignal): Promise<MachineLook>;
-  /** Does what is missing of image, VM and power. A stopped VM gets the hardware of the file before it starts. */
+  /** Downloads the image, creates the VM and starts it, skipping what is done already. A stopped VM gets the file's hardware before it starts. */
   make(node: NodeSpec, caller: Caller): Promise<Making>;
   /** Throws unless the token, storages and devices allow the work. For `replace` the host downloads the image. */
   prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<Making>;
-  /** For a VM that has the node's mark, MAC address or UUID. Succeeds if it is in that state already. */
+  /** Requires that the VM has the node's mark, MAC address or UUID. Succeeds if it is already in the requested state. */
   power(node: NodeSpec, action: PowerAction, caller: Caller): Promise<void>;
   stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
   delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
@@ -70,9 +70,9 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
   const workOn = async (node: NodeSpec, caller: Caller): Promise<Work> => {
     const { cluster, clock } = parts;
     const { proxmox: vm } = node;
-    // The lint has checked that all of them are set.
+    // Validation has already checked that these fields are set.
     if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
-      throw new IchorError('internal', `the virtual machine of ${node.name} is not Ichor's to make`);
+      throw new IchorError('internal', `the virtual machine of ${node.name} is not managed by Ichor`);
     const { api, isoStorage: storage = DEFAULTS.isoStorage } = vm;
     const session = await retriedOnce(sessions, JSON.stringify(api), () => parts.open(api));
     const { iso: url, hasGuestAgent } = parts.imageOf(node);
@@ -116,7 +116,7 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
 async function prepareFor(work: Work, purpose: 'replace' | 'delete'): Promise<Making> {
   const reading = await readAgain(work);
   const { host } = reading;
-  // A person may have taken a snapshot while the plan waited for a yes.
+  // Someone may have taken a snapshot while the plan awaited confirmation.
   refuseKept(work, reading, purpose === 'delete' ? 'vm' : 'disk');
   if (purpose === 'replace') await prepare(work, host);
   else await checkRights(work.session, { ...work, host, purpose }, (message) => work.report(message), work.signal);

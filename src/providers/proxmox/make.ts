@@ -26,7 +26,7 @@ export async function make(work: Work): Promise<Making> {
   if (found.machine.isRunning) return ACCEPTED;
   const locked = whileLocked(found);
   if (locked !== undefined) return locked;
-  // A killed run has stopped it for a change, or has not grown an imported disk yet.
+  // A killed run may have stopped the VM for a change, or not yet grown its imported disk.
   await editAndStart(work, found, () => found.machine.isCopy !== true);
   return ACCEPTED;
 }
@@ -89,14 +89,14 @@ export async function restore(work: Work, before: Reading, options: readonly str
 }
 
 async function create(work: Work): Promise<Making> {
-  // An image with unknown content gets the device: without it the service in the image would wait for ever, and the boot with it.
+  // If the image's content is unknown, add the guest agent's device. Without it, an agent in the image would block the boot forever.
   const { cluster, node, session, host, vmid, signal, hasGuestAgent = true } = work;
   const iso = await prepare(work, host);
   const uuid = node.identity.uuid ?? madeUuid(cluster.name, vmid);
   const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
   work.report(`${host} makes the virtual machine ${vmid}`);
   const creation = await session.create(host, vmid, wanted, { signal });
-  // The next look shows the new owner.
+  // The next poll shows who owns the id.
   if (creation.kind === 'taken')
     return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
   await follow(work, `making the machine ${vmid} on ${host}`, creation.task);
@@ -106,7 +106,7 @@ async function create(work: Work): Promise<Making> {
   return ACCEPTED;
 }
 
-/** Not in the create call, where the rights on a pool do not count for tags. A datacenter may forbid them, too. */
+/** Tags are set separately, because pool permissions do not cover them in the create call. A datacenter may also forbid them. */
 async function setTags(work: Work, tags: string | number): Promise<void> {
   try {
     await update(work, await readAgain(work), { set: { tags } });

@@ -1,6 +1,6 @@
 /**
- * How Ichor knows the machines that it has made, without a file of its own: a line in the description. Tags are for people; a
- * datacenter may forbid them, and anybody may set them.
+ * Ichor marks its VMs with a line in their description, so it needs no state file. Tags are informational only: a datacenter may forbid them,
+ * and anybody may set them.
  */
 
 export interface Owner {
@@ -8,7 +8,7 @@ export interface Owner {
   readonly node: string;
 }
 
-/** The tag that all of them have, for lists and filters in Proxmox. */
+/** The tag of every VM that Ichor creates, for lists and filters in Proxmox. */
 export const ICHOR_TAG = 'ichor';
 
 export function describeOwned(owner: Owner): string {

@@ -1,7 +1,7 @@
 /** The port to a Proxmox VE cluster, in Ichor's own types. Proxmox calls its hosts nodes. The calls have no guards: `machines.ts` adds those. */
 
 export interface ProxmoxTarget {
-  /** Any host of the cluster: each answers for all. */
+  /** Any host of the Proxmox cluster; each serves the whole API. */
   readonly host: string;
   readonly port: number;
   readonly trust: ProxmoxTrust;
@@ -15,7 +15,7 @@ export type ProxmoxTrust =
 
 /** Opens sessions. Nothing is dialled before the first call. */
 export interface ProxmoxConnector {
-  /** `token` is `USER@REALM!NAME=SECRET`; no message has it. */
+  /** `token` is `USER@REALM!NAME=SECRET`. It never appears in a message. */
   connect(target: ProxmoxTarget, token: string): ProxmoxSession;
 }
 
@@ -40,9 +40,9 @@ export interface ProxmoxSession {
   load(host: string, options?: ProxmoxCallOptions): Promise<HostLoad | undefined>;
   /** The resource mappings that the token has a right on. */
   mappings(kind: 'pci' | 'usb', host: string, options?: ProxmoxCallOptions): Promise<readonly Mapping[]>;
-  /** The MTU of each bridge and other interface of the host, where its configuration tells it. */
+  /** The MTU of each bridge or other interface of the host, if known from its configuration. */
   interfaceMtus(host: string, options?: ProxmoxCallOptions): Promise<ReadonlyMap<string, number>>;
-  /** Whether no machine or container of the whole cluster has the id, also none that the token may not see. */
+  /** True if no VM or container in the cluster has this id, including those hidden from the token. */
   isFree(vmid: number, options?: ProxmoxCallOptions): Promise<boolean>;
   /** The host of the machine; undefined when the token sees none. Up to 10 s old. */
   hostOf(vmid: number, options?: ProxmoxCallOptions): Promise<string | undefined>;
@@ -57,7 +57,7 @@ export interface ProxmoxSession {
   /** The values that wait for the next start; null for an option that will be deleted. */
   pending(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<PendingOptions>;
   status(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<VmStatus>;
-  /** `taken` when the id belongs to another machine by now. The id is held from the moment of the answer on. */
+  /** Returns `taken` if another VM has claimed the id meanwhile. Otherwise the id is reserved as soon as the call returns. */
   create(host: string, vmid: number, wanted: VmOptions, options?: ProxmoxCallOptions): Promise<Creation>;
   start(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   /** Cuts the power. For a VM under HA the task ends before the VM has stopped. */
@@ -66,15 +66,15 @@ export interface ProxmoxSession {
   shutdown(host: string, vmid: number, seconds: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   /** The reset button. Pending values stay pending. */
   reset(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
-  /** Not atomic, and `STORAGE:SIZE` allocates a volume at each call. Undefined when it has ended already. */
+  /** Not atomic, and `STORAGE:SIZE` allocates a volume on every call. Undefined if the update finished without a task. */
   update(host: string, vmid: number, update: VmUpdate, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
-  /** To an absolute size, so that it can be repeated. Undefined when it has ended already. */
+  /** Grows a disk to an absolute size, so the call is idempotent. Undefined if it finished without a task. */
   grow(host: string, vmid: number, growth: DiskGrowth, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
   /** Deletes a stopped VM and the volumes that it owns and names. Its backup jobs and all other volumes stay. */
   destroy(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   storages(host: string, options?: ProxmoxCallOptions): Promise<readonly Storage[]>;
   volumes(host: string, storage: string, content: Content, options?: ProxmoxCallOptions): Promise<readonly Volume[]>;
-  /** Size in bytes of the file at the address; the host itself asks for it. */
+  /** The size in bytes of the file at the URL, as queried by the host. */
   sizeOfUrl(host: string, url: string, options?: ProxmoxCallOptions): Promise<number>;
   /** The host downloads by itself. An existing file of that name makes the task fail. */
   download(host: string, order: DownloadOrder, options?: ProxmoxCallOptions): Promise<TaskId>;
@@ -87,7 +87,7 @@ export type TaskId = string;
 export type TaskState =
   | { readonly kind: 'running' }
   | { readonly kind: 'done' }
-  /** In Proxmox' words. */
+  /** `why` is Proxmox' own error text. */
   | { readonly kind: 'failed'; readonly why: string };
 
 export type Creation =
@@ -96,16 +96,16 @@ export type Creation =
 
 export interface VmStatus {
   readonly isRunning: boolean;
-  /** The operation that has locked it: `create`, `backup` … */
+  /** The operation that has locked the VM: `create`, `backup` … */
   readonly lock?: string;
-  /** HA starts it again when it switches itself off. */
+  /** HA restarts such a VM if it powers itself off. */
   readonly isHaManaged?: true;
 }
 
 export type PendingOptions = Readonly<Record<string, string | null>>;
 
 export interface VmUpdate {
-  /** Of the config that the update was computed from. Proxmox refuses the update if that has changed. */
+  /** The digest of the config that the update is based on. Proxmox refuses the update if the config has changed. */
   readonly digest: string;
   readonly set?: VmOptions;
   /** Deleting an `unusedN` destroys its volume. */
@@ -128,7 +128,7 @@ export interface HostLoad {
 
 export interface Mapping {
   readonly id: string;
-  /** Why a VM with it would not start on the host. */
+  /** The reasons why a VM with this mapping would not start on the host. */
   readonly faults: readonly string[];
 }
 
@@ -137,7 +137,7 @@ export type Content = 'iso' | 'import' | 'images';
 
 export interface Storage {
   readonly name: string;
-  /** The types of content that it may have: `images`, `iso`, `import` … */
+  /** The allowed content types: `images`, `iso`, `import` … */
   readonly content: readonly string[];
   readonly isActive: boolean;
 }

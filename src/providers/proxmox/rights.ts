@@ -1,7 +1,4 @@
-/**
- * Whether the token may do all that making a machine takes: said at once and before anything is made, since Proxmox names one missing
- * privilege at a time.
- */
+/** Checks up front that the token has every privilege needed to create a VM, since Proxmox reports only one missing privilege at a time. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { CardSettings, VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession } from './port.ts';
@@ -13,7 +10,7 @@ export interface RightsRequest {
   readonly vm: VirtualMachine;
   readonly vmid: number;
   readonly host: string;
-  /** Absent: all that creating it takes. */
+  /** If absent, the privileges for creating the VM are checked. */
   readonly purpose?: 'delete';
 }
 
@@ -41,13 +38,13 @@ export async function checkRights(
     missing = await missingRights(session, request, signal);
   } catch (reason) {
     signal.throwIfAborted();
-    // Every call says for itself what it lacks.
-    report(`the rights of the token could not be looked up (${messageOf(reason)}); going on without`);
+    // Not fatal: each later call reports its own missing privilege.
+    report(`the rights of the token could not be looked up (${messageOf(reason)}); skipping this check`);
     return;
   }
   if (missing.length === 0) return;
   throw new IchorError('permission-denied', `Proxmox: the token lacks ${missing.join(', ')}`, {
-    hint: 'Give them to its user, and to the token itself if that has rights of its own: docs/guide/proxmox.md has the commands.',
+    hint: 'Grant them to the user, and also to the token if it has privilege separation: docs/guide/proxmox.md has the commands.',
   });
 }
 
@@ -61,7 +58,7 @@ async function missingRights(
   const disks = new Set([vm.storage ?? DEFAULTS.storage, ...(vm.disks ?? []).flatMap(({ storage }) => storage ?? [])]);
   const isoStorage = `/storage/${vm.isoStorage ?? DEFAULTS.isoStorage}`;
   const needed = [
-    // Rights on a pool hold for the machines that are made in it.
+    // Permissions on a pool apply to the VMs created in it.
     { path: vm.pool === undefined ? `/vms/${vmid}` : `/pool/${vm.pool}`, rights: OF_MACHINE },
     ...[...disks].map((name) => ({ path: `/storage/${name}`, rights: ['Datastore.AllocateSpace'] })),
     { path: isoStorage, rights: ['Datastore.AllocateTemplate'] },
@@ -93,7 +90,7 @@ async function missingAt(
   return lacks.flat();
 }
 
-/** To see which images are there, and to put one into a machine. */
+/** Checks the privilege to list images and attach one to a VM. */
 async function missingForReading(
   session: ProxmoxSession,
   path: string,
@@ -105,7 +102,7 @@ async function missingForReading(
     : [`Datastore.Audit on ${path}`];
 }
 
-/** Since 8.0 a bridge is not for everybody. Bridges of other zones than the host's own have their rights elsewhere. */
+/** Since Proxmox VE 8.0, a bridge requires SDN.Use. Bridges outside the local zone have other permission paths, and are not checked. */
 async function missingForNetwork(
   session: ProxmoxSession,
   { bridge = DEFAULTS.bridge, vlan }: CardSettings,
@@ -116,7 +113,7 @@ async function missingForNetwork(
   return (await session.rights(path, { signal })).includes('SDN.Use') ? [] : [`SDN.Use on ${path}`];
 }
 
-/** Before 8.2 a host downloaded only for those who may change it. */
+/** Before Proxmox VE 8.2, a download required Sys.Modify and Sys.Audit on `/`. */
 async function missingForDownload(
   session: ProxmoxSession,
   host: string,

@@ -8,7 +8,7 @@ import type { ProxmoxCallOptions, ProxmoxConnector, ProxmoxSession, ProxmoxTarge
 import type { OpenTransport, ProxmoxReply, ProxmoxRequest, ProxmoxTransport } from './transport.ts';
 
 const DEFAULT_TIMEOUT_MS = 30_000;
-/** The host asks the factory, which may have to make the image first. */
+/** The host asks the factory, which may have to build the image first. */
 const URL_TIMEOUT_MS = 3 * 60_000;
 
 export function createProxmoxConnector(clock: Clock, open: OpenTransport): ProxmoxConnector {
@@ -16,7 +16,7 @@ export function createProxmoxConnector(clock: Clock, open: OpenTransport): Proxm
 }
 
 const vmOptions = z.record(z.string(), z.union([z.string(), z.number()]));
-/** The value says whether it holds below as well. */
+/** Each privilege's value is its propagate flag. */
 const permissions = z.record(z.string(), z.record(z.string(), z.unknown()));
 const upid = z.string().startsWith('UPID:');
 const resources = z.array(
@@ -27,7 +27,7 @@ const status = z.object({
   lock: z.string().optional(),
   ha: z.object({ managed: z.coerce.number().default(0) }).optional(),
 });
-/** Absent is false in Proxmox' answers. */
+/** Proxmox omits flags that are false. */
 const storages = z.array(
   z.object({ storage: z.string(), content: z.string().default(''), active: z.coerce.number().default(0) }),
 );
@@ -115,7 +115,7 @@ function clusterCalls(
       );
     },
     async task(id, options) {
-      // `UPID:atlas:…`: any host forwards the question, but only to the one that is named in the path.
+      // The path must name the task's host, which is the second field of `UPID:atlas:…`.
       const host = id.split(':')[1] ?? '';
       return stateOf(await caller.get(`/nodes/${part(host)}/tasks/${part(id)}/status`, task, options));
     },
@@ -232,7 +232,7 @@ function storageCalls(caller: Caller): Calls<'storages' | 'volumes' | 'sizeOfUrl
 function stateOf({ status: state, exitstatus }: z.output<typeof task>): TaskState {
   if (state !== 'stopped') return { kind: 'running' };
   if (exitstatus === 'OK' || exitstatus?.startsWith('WARNINGS:') === true) return { kind: 'done' };
-  return { kind: 'failed', why: exitstatus ?? 'it ended without a word' };
+  return { kind: 'failed', why: exitstatus ?? 'it ended without an exit status' };
 }
 
 class Caller {
@@ -274,7 +274,7 @@ class Caller {
     if (parsed.success) return parsed.data.data;
     throw new IchorError(
       'unsupported',
-      `Proxmox API at ${this.#server}: the answer to ${nameOf(request)} is none that Ichor knows: ${z.prettifyError(parsed.error)}`,
+      `Proxmox API at ${this.#server}: the answer to ${nameOf(request)} has an unexpected format: ${z.prettifyError(parsed.error)}`,
       { hint: 'Check `proxmox.url`: something else may answer there.' },
     );
   }

@@ -1,4 +1,4 @@
-/** Whether the storages of a new machine may hold what it needs: said before anything is made, with what to switch on. */
+/** Checks up front that a new VM's storages accept the content types it needs, and says how to enable them. */
 import { IchorError } from '../../base/errors.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession, Storage } from './port.ts';
@@ -28,7 +28,9 @@ export async function checkStorages(
     if (problem === undefined) continue;
     const fit = storages.filter((storage) => problemOf(storage, content) === undefined);
     const others =
-      fit.length === 0 ? 'No other one does either' : `These do: ${fit.map((storage) => storage.name).join(', ')}`;
+      fit.length === 0
+        ? 'No other storage is suitable'
+        : `Suitable storages: ${fit.map((storage) => storage.name).join(', ')}`;
     throw new IchorError(
       'failed',
       `Proxmox: the storage ${name} (\`proxmox.${key}\`) on ${host} ${problem.why} ${what}`,

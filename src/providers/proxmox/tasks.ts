@@ -1,22 +1,25 @@
-/** Follows a task of Proxmox to its end: there is no other sign that something was done, and no way to be told of it. */
+/** Polls a Proxmox task until it ends. Proxmox offers no other way to learn the result. */
 import { IchorError } from '../../base/errors.ts';
 import { sleep, withDeadline, type Clock } from '../../base/system.ts';
 import { isBusy } from './errors.ts';
 import type { ProxmoxSession, TaskId, TaskState } from './port.ts';
 
 const PAUSES_MS = [300, 1_000, 1_000, 2_000, 5_000] as const;
-/** A task that has just begun may be unknown to the host that is asked, and a host may be busy (bpg/terraform-provider-proxmox tasks.go). */
+/**
+ * The number of consecutive failed polls to tolerate: a new task may be unknown to the API host, or the host may be busy
+ * (bpg/terraform-provider-proxmox tasks.go).
+ */
 const FORGIVEN = 5;
 
 export interface Following {
   readonly session: ProxmoxSession;
   readonly clock: Clock;
-  /** For messages: `the download of the ISO`. */
+  /** The task's name in messages: `the download of the ISO`. */
   readonly what: string;
   readonly deadlineMs: number;
 }
 
-/** Resolves when the task has ended well. Rejects with its own words, with `deadline`, or when stopped; the task itself goes on then. */
+/** Resolves when the task succeeds, and rejects with its error if it fails. On a timeout or abort it rejects too, but the task keeps running. */
 export async function followTask(following: Following, task: TaskId, signal: AbortSignal): Promise<void> {
   const { clock, what, deadlineMs } = following;
   const deadline = withDeadline(clock, deadlineMs, signal);
@@ -31,7 +34,7 @@ export async function followTask(following: Following, task: TaskId, signal: Abo
     if (!deadline.signal.aborted) throw reason;
     throw new IchorError('deadline', `Proxmox: ${what} has not ended after ${Math.round(deadlineMs / 60_000)} min`, {
       cause: reason,
-      hint: 'It continues there; run the same command again to wait for it.',
+      hint: 'The task continues in Proxmox; run the same command again to wait for it.',
     });
   } finally {
     deadline.dispose();

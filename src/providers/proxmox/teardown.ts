@@ -23,7 +23,7 @@ export async function deletePlanned(work: Work, planned: PlannedVm): Promise<Mak
   refuseKept(work, await readPlanned(work, planned), 'vm');
   const stopped = await stopPlanned(work, planned);
   if (stopped.kind === 'retry') return stopped;
-  // The call takes no digest, so nothing else happens between this reading and the call.
+  // The destroy call takes no digest, so verify the VM again immediately before it.
   const reading = await readPlanned(work, planned);
   const locked = whileLocked(reading);
   if (locked !== undefined) return locked;
@@ -34,7 +34,7 @@ export async function deletePlanned(work: Work, planned: PlannedVm): Promise<Mak
   return ACCEPTED;
 }
 
-/** Proxmox only warns of a volume that it cannot delete. It may hold the cluster's keys. */
+/** Throws if a volume survived, since it may hold the cluster's keys. Proxmox itself only warns. */
 async function refuseLeftovers(
   { session, vmid, signal }: Work,
   host: string,

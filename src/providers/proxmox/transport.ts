@@ -1,4 +1,4 @@
-/** The one thing that implementations differ in: how a request reaches the server. Paths, shapes and errors are the session's. */
+/** How a request reaches the Proxmox server. The session handles paths, response schemas and errors for all transports. */
 import type { ProxmoxTarget } from './port.ts';
 
 export interface ProxmoxRequest {
@@ -11,7 +11,7 @@ export interface ProxmoxRequest {
 
 export interface ProxmoxReply {
   readonly status: number;
-  /** The reason phrase: where Proxmox says what is wrong. */
+  /** The HTTP reason phrase, which carries Proxmox' error text. */
   readonly reason: string;
   readonly body: string;
 }

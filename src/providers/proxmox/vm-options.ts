@@ -1,4 +1,4 @@
-/** A node's virtual machine in Proxmox' options: what is sent to make it. A value that is not obvious has its reason beside it. */
+/** Builds the Proxmox options that create a node's VM. */
 import { counted } from '../../base/plural.ts';
 import { dataDiskSlot } from '../../spec/data-disk.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -11,7 +11,7 @@ import { renderProperties } from './property-string.ts';
 export const DEFAULTS = {
   cores: 2,
   sockets: 1,
-  /** The API's own default is kvm64, on which Talos does not start; `host` would bind the machine to hosts that are alike. */
+  /** Talos does not start on the API's default, kvm64. `host` would restrict the VM to hosts with the same CPU. */
   cpu: 'x86-64-v2-AES',
   storage: 'local-lvm',
   isoStorage: 'local',
@@ -26,7 +26,7 @@ export interface VmWish {
   readonly cluster: Cluster;
   readonly node: NodeSpec;
   readonly vm: VirtualMachine;
-  /** The volume that it starts from: `local:iso/talos.iso`, or `local:import/talos.qcow2`. */
+  /** The boot volume: `local:iso/talos.iso`, or `local:import/talos.qcow2`. */
   readonly iso: string;
   readonly hasGuestAgent: boolean;
   /** SMBIOS UUID: without one the guest sees zeros. */
@@ -82,7 +82,7 @@ export function systemDisk(vm: VirtualMachine, source: string, key = 'scsi0'): s
   });
 }
 
-/** The serial number is the disk's name in the file: its key depends on what the CSI driver has attached. */
+/** The disk's name in the file becomes its serial number, because its slot depends on what the CSI driver has attached. */
 export function dataDisk(vm: VirtualMachine, { name, sizeBytes, storage, backup }: VmDataDisk, wwn?: string): string {
   return renderProperties(`${storage ?? vm.storage ?? DEFAULTS.storage}:${gibibytes(sizeBytes)}`, {
     ...diskOptions(vm, 'scsi'),
@@ -105,7 +105,7 @@ export function tpmState({ storage = DEFAULTS.storage }: VirtualMachine): string
   return `${storage}:1,version=v2.0`;
 }
 
-/** Describes the machine to be made for a person: `4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:…`. */
+/** Describes a planned VM: `4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:…`. */
 export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
   const cores = (vm.cores ?? DEFAULTS.cores) * (vm.sockets ?? DEFAULTS.sockets);
   const memory = mebibytes(vm.memoryBytes ?? 0n);
@@ -122,15 +122,15 @@ export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
   ].join(', ');
 }
 
-/** Keys that are enrolled already mean Secure Boot with Microsoft's, which refuses Talos; without them a Talos image enrols its own. */
+/** Pre-enrolled keys would enable Secure Boot with Microsoft's keys, which rejects Talos. Without them, a Talos image enrols its own. */
 function firmware(vm: VirtualMachine, storage: string): VmOptions {
   if (vm.bios === 'seabios') return { bios: 'seabios' };
   return { bios: 'ovmf', efidisk0: renderProperties(`${storage}:1`, { efitype: '4m', 'pre-enrolled-keys': 0 }) };
 }
 
 /**
- * A nocloud image reads its address from Proxmox' cloud-init drive, so that the machine is where it will stay from its first moment on. No
- * secret is on that drive: the config goes over the Talos API.
+ * A nocloud image reads its address from Proxmox' cloud-init drive, so the VM has its final address from the first boot. The drive holds no
+ * secret: the config is sent over the Talos API.
  */
 export function firstAddress(cluster: Cluster, node: NodeSpec): VmOptions {
   if (node.platform !== 'nocloud' || node.address.kind !== 'static') return {};
@@ -159,7 +159,7 @@ export function describeCard({ bridge = DEFAULTS.bridge, vlan = 0, mtu = 1 }: Ca
   return `${bridge}${vlan === 0 ? '' : ` VLAN ${vlan}`}${mtu === 1 ? '' : ` MTU ${mtu}`}`;
 }
 
-/** Proxmox counts memory in whole MiB and new disks in whole GiB: never less than was asked for. */
+/** Rounds up, since Proxmox takes memory in whole MiB and new disks in whole GiB. */
 export function mebibytes(bytes: bigint): number {
   return Number((bytes + MIB - 1n) / MIB);
 }

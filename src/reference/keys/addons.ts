@@ -21,7 +21,7 @@ export const ADDON_KEYS: KeyEntries = {
     'none',
   ],
   'features.NAME.install': [
-    "Makes `ichor apply` install the feature's add-on in the cluster. A map says how.",
+    "Makes `ichor apply` install the feature's add-on in the cluster. A map sets the install options.",
     '`false`',
     'true',
     'addon',

@@ -24,7 +24,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'The endpoint issues service account tokens, so restart the pods that use the Kubernetes API afterwards.',
   ],
   'endpoint.url': [
-    'The URL, in the form with `outside`. Only there can port 443 be left out.',
+    'The URL, if `endpoint` is a map with `outside`. Only this form may omit port 443.',
     'required',
     'https://api.example:6443',
     'restart',

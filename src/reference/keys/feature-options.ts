@@ -1,9 +1,9 @@
-/** What the reference adds to each option of a feature. Its description and type are in `catalog/features/`. */
+/** The default, example and change effect of each feature option. Descriptions and types are in `catalog/features/`. */
 import type { CHANGES } from './key-entry.ts';
 
 type OptionEntry = readonly [byDefault: string, example: string, change: keyof typeof CHANGES];
 
-/** By `FEATURE.OPTION`. */
+/** Keyed by `FEATURE.OPTION`. */
 export const FEATURE_OPTIONS: Readonly<Record<string, OptionEntry>> = {
   'tailscale.authKey': ['none', '{ env: TS_AUTHKEY }', 'restart'],
   'tailscale.loginServer': ['that of Tailscale', 'https://headscale.example', 'restart'],

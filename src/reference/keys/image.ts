@@ -48,7 +48,7 @@ export const IMAGE_KEYS: KeyEntries = {
     'upgrade',
   ],
   'image.installer': [
-    'An installer image that replaces that of the Image Factory. Its tag must not name another Talos release; a suffix such as `-rpi5` is fine.',
+    'An installer image to use instead of the one from the Image Factory. Its tag must not name another Talos release; a suffix such as `-rpi5` is fine.',
     'that of the Image Factory',
     'registry.lan/talos/installer:v1.13.9',
     'upgrade',

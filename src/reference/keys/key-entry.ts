@@ -1,4 +1,4 @@
-/** What the reference says about one key of the cluster file. Its type comes from the schema. */
+/** The reference entry for one key of the cluster file. The key's type comes from the schema. */
 
 /** What `ichor apply` does on a running cluster after a key has changed. */
 export const CHANGES = {
@@ -30,5 +30,5 @@ export type KeyEntry = readonly [
   changeNote?: string,
 ];
 
-/** By path: `NAME` stands for any name in a map, `[]` for an item of a list. */
+/** Entries by key path: `NAME` stands for any name in a map, `[]` for a list item. */
 export type KeyEntries = Readonly<Record<string, KeyEntry>>;

@@ -2,12 +2,7 @@
 import type { KeyEntries } from './key-entry.ts';
 
 export const NOTES_KEYS: KeyEntries = {
-  notes: [
-    'What Ichor cannot know about a machine. `ichor runbook` prints it.',
-    'none',
-    '{ location: basement }',
-    'none',
-  ],
+  notes: ['Your own notes about a machine. `ichor runbook` prints them.', 'none', '{ location: basement }', 'none'],
   'notes.description': ['What the machine is.', 'none', 'Dell R630', 'none'],
   'notes.location': ['Where the machine stands, and how to get there.', 'none', 'rack 2 in the basement', 'none'],
   'notes.firmware': [

@@ -4,13 +4,17 @@ import type { KeyEntries, KeyEntry } from './key-entry.ts';
 type Entries = Readonly<Record<string, readonly [description: string, byDefault: string, example: string]>>;
 
 const LOGIN: Entries = {
-  address: ['Its host name or IP address, with a port or as a URL where needed.', 'required', '10.0.9.11'],
+  address: [
+    'The host name or IP address of the device, with a port or as a URL where needed.',
+    'required',
+    '10.0.9.11',
+  ],
   credentials: ['A reference to `USER:PASSWORD`, or `username` and `password`.', 'none', '{ env: BMC_LOGIN }'],
 };
 
 const TLS: Entries = {
-  fingerprint: ['Pins its certificate by the SHA-256 fingerprint.', 'none', 'a1b2c3d4'.repeat(8)],
-  ca: ['A file with the authority that signed its certificate.', "the system's authorities", 'bmc-ca.pem'],
+  fingerprint: ['Pins the certificate of the device by its SHA-256 fingerprint.', 'none', 'a1b2c3d4'.repeat(8)],
+  ca: ['A file with the CA that signed the certificate of the device.', "the system's authorities", 'bmc-ca.pem'],
   insecure: ['Accepts any certificate.', '`false`', 'true'],
 };
 
@@ -21,7 +25,7 @@ const PLUG: Entries = {
   outlet: ['The outlet of the machine.', 'the first: 0 on Shelly, 1 on Tasmota', '2'],
   id: ["The plug's own MAC address. Another plug at that address is never switched.", 'none', '"a8:03:2a:00:00:01"'],
   acRestore: ['The firmware starts the machine when the power returns.', '`false`', 'true'],
-  minWatts: ['The running machine always draws at least this. Below it, the machine counts as off.', 'none', '8'],
+  minWatts: ['The power draw in watts below which the machine counts as off.', 'none', '8'],
 };
 
 function within(parent: string, entries: Entries): Entries {
@@ -52,7 +56,7 @@ const KEYS: Entries = {
       '[./next-boot]',
     ],
     'command.env': ['Secrets that the programs get as environment variables.', 'none', '{ TOKEN: { env: PDU_TOKEN } }'],
-    manual: ['A person is asked for what no other method can do. With `false` that is an error.', '`true`', 'false'],
+    manual: ['Asks you to act by hand if no other method can. With `false`, Ichor fails instead.', '`true`', 'false'],
     'manual.on': ['What the person does to power the machine on.', 'none', 'press the left button on shelf 2'],
     'manual.off': ['What the person does to cut its power.', 'none', 'pull the red plug'],
     'manual.bootMenu': ['The key that opens its boot menu.', 'none', 'F12'],

@@ -30,7 +30,7 @@ export const CONFIG_RULES = {
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
   'duplicate-file': [
     'error or warning',
-    "Two patches write the same file. The last one wins, but two of containerd's part stop the boot.",
+    "Two patches write the same file. The last one wins, but a duplicate of containerd's config fragment stops the boot.",
     'Merge them into one.',
   ],
   'empty-value': [
@@ -61,7 +61,7 @@ export const CONFIG_RULES = {
   ],
   'hostname-in-patch': [
     'error',
-    "A patch sets another host name than the node's name.",
+    "A patch sets a host name that differs from the node's name.",
     'Rename the node, or set `hostname: unmanaged`.',
   ],
   'kubelet-config-deleted': [
@@ -76,7 +76,7 @@ export const CONFIG_RULES = {
   ],
   'kubernetes-image-tag': [
     'error or warning',
-    'The tag of a Kubernetes component’s image is no version, or one that this Talos does not support.',
+    'The tag of a Kubernetes component’s image is not a version, or is one that this Talos does not support.',
     'Tag it with a supported version.',
   ],
   'manifest-empty': ['warning', 'A manifest file has no objects.', 'Save its content, or remove the reference.'],

@@ -1,4 +1,4 @@
-/** Rules about the state of the machines, the running cluster and this computer. They hold whatever a run is about to do. */
+/** Rules about the state of the machines, the running cluster and this computer. They apply regardless of the planned operation. */
 import type { RuleEntries } from './rule-entry.ts';
 
 export const MACHINE_RULES = {
@@ -12,7 +12,11 @@ export const MACHINE_RULES = {
     'The upgrade removes or replaces the overlay of a board.',
     'Name the board under `hardware`.',
   ],
-  'power-miswired': ['warning', 'A BMC controls another machine than the node.', 'Correct its address under `power`.'],
+  'power-miswired': [
+    'warning',
+    'The BMC of a node controls a different machine.',
+    'Correct its address under `power`.',
+  ],
   'power-unread': ['warning', 'The BMC or plug of a silent node cannot be read.', 'Run `ichor power status`.'],
   'powered-off': ['warning', 'A node is powered off, and `apply` does not start it.', 'Run `ichor power on`.'],
   'balancer-backends': [
@@ -88,7 +92,7 @@ export const MACHINE_RULES = {
   ],
   'install-disk-is-another': [
     'warning',
-    '`install.disk` selects another disk than Talos runs from, so a reinstall would overwrite it.',
+    '`install.disk` does not select the disk that Talos runs from, so a reinstall would overwrite another disk.',
     'Correct `install.disk`.',
   ],
   'install-disk-missing': [
@@ -230,7 +234,7 @@ export const MACHINE_RULES = {
   'volume-below-xfs': ['notice', 'A volume can become smaller than XFS supports.', 'Set `minSize`.'],
   'volume-disk-slot': [
     'error or warning',
-    'A volume names a Proxmox data disk that is not in the slot of its place in `proxmox.disks`.',
+    'A volume names a Proxmox data disk whose slot does not match its position in `proxmox.disks`.',
     'Restore the order of the list, or select the disk by its link.',
   ],
   'volume-on-other-disk': [

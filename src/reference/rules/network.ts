@@ -171,7 +171,7 @@ export const NETWORK_RULES = {
   ],
   'other-node-address': [
     'warning',
-    'A node has several addresses, and the kubelet or etcd would choose another than `address`.',
+    'A node has several addresses, and the kubelet or etcd would not choose the one in `address`.',
     'Set `nodeIP.validSubnets` and `etcd.advertisedSubnets` in a patch.',
   ],
   'overridden-by-patch': [

@@ -34,7 +34,7 @@ export const NODE_RULES = {
   ],
   'usb-behind-disk': [
     'notice',
-    'A Talos USB drive never leads to maintenance mode while the disk has a config. Before the disk it halts the machine, or runs its own Talos.',
+    'A Talos USB drive never leads to maintenance mode while the disk has a config. If the drive boots first, it halts the machine or runs its own Talos.',
     'Put the disk first in the boot order, and the drive behind it.',
   ],
   'boot-through-media': [
@@ -70,7 +70,7 @@ export const NODE_RULES = {
   ],
   'guest-agent': [
     'error or warning',
-    'Only one of the VM and the image has the QEMU guest agent, so Proxmox or Talos waits for the other.',
+    'The QEMU guest agent is enabled in the VM or in the image, but not in both, so Proxmox or Talos waits for the other.',
     'Add `hardware: [qemu]`, and leave `proxmox.agent` out.',
   ],
   'label-form': [

@@ -3,7 +3,11 @@ import type { RuleEntries } from './rule-entry.ts';
 
 export const POWER_RULES = {
   'power-address': ['warning', 'The address of a BMC or plug is not valid.', 'Write HOST, HOST:PORT or a URL.'],
-  'power-fingerprint': ['warning', 'A pinned fingerprint is no SHA-256.', 'Copy it from `ichor power status`.'],
+  'power-fingerprint': [
+    'warning',
+    'A pinned fingerprint is not a SHA-256 digest.',
+    'Copy it from `ichor power status`.',
+  ],
   'power-insecure': [
     'warning',
     'A password is sent to a device that is not verified.',

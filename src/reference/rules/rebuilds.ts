@@ -1,4 +1,4 @@
-/** Rules about what a rebuild or destroy ends, and what outlives it. */
+/** Rules about what is lost in a rebuild or destroy, and what survives. */
 import type { RuleEntries } from './rule-entry.ts';
 
 export const REBUILD_RULES = {

@@ -1,4 +1,4 @@
-/** What the reference says about one rule. The finding itself has the details: the node, the value and the place. */
+/** The reference entry for one rule. A finding adds the details: node, value and position. */
 
 export type RuleEntry = readonly [
   severity: 'error' | 'warning' | 'notice' | 'error or warning' | 'warning or notice' | 'any',

@@ -75,7 +75,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
   ),
 );
 
-/** The `severity` and `rule` of a finding. Only a rule whose severity depends on the case states it where it is reported. */
+/** The `severity` and `rule` fields of a finding, for a rule with a fixed severity. Other rules state their severity at the call site. */
 export function byRule(rule: FixedRuleId): { readonly severity: Severity; readonly rule: RuleId } {
   return { severity: RULES.get(rule)?.severity as Severity, rule };
 }

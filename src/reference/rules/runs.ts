@@ -15,7 +15,7 @@ export const RUN_RULES = {
   ],
   'restore-upgrades': [
     'warning',
-    'The control planes run the next minor version of Kubernetes after that of the backup.',
+    'The control planes run a Kubernetes that is one minor version newer than the backup.',
     'None, if that upgrade had worked before.',
   ],
   'address-taken': [
@@ -35,7 +35,7 @@ export const RUN_RULES = {
   ],
   'boot-media-too-old': [
     'error or warning',
-    'The machine waits, or will wait after a reset, in a Talos that rejects its config.',
+    'The Talos version that the machine runs in maintenance mode, now or after a reset, rejects its config.',
     'Upgrade it first, or have newer boot media ready.',
   ],
   'boot-server-follows': [
@@ -90,11 +90,7 @@ export const RUN_RULES = {
     'A key of the file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
     'Do what the message names, or write what the node has into the file.',
   ],
-  'effect-unread': [
-    'warning',
-    'The resources that show a setting in effect could not be read.',
-    'Run the command again.',
-  ],
+  'effect-unread': ['warning', 'Ichor could not read whether a setting has taken effect.', 'Run the command again.'],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
   downgrade: [
     'warning',
@@ -114,7 +110,7 @@ export const RUN_RULES = {
   'drain-local-data': [
     'warning or notice',
     'An evicted pod has data on this node only.',
-    'Check that it can do without.',
+    'Check that the pod does not need that data.',
   ],
   'drain-no-replica': [
     'warning or notice',
@@ -199,7 +195,7 @@ export const RUN_RULES = {
   ],
   'etcd-kept-alone': [
     'warning',
-    'One control plane has etcd data that does not answer, so Ichor bootstraps no new etcd.',
+    'One control plane has etcd data, but its etcd does not answer. Ichor does not bootstrap a new etcd.',
     'Wait if it is starting. Otherwise `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
   ],
   'etcd-member-missing': [
@@ -283,7 +279,7 @@ export const RUN_RULES = {
   'node-unreachable': ['warning', 'A node does not answer.', 'Check that it is on, and that port 50000 is open.'],
   'no-way-back': [
     'error',
-    'After its wipe the machine would not wait in maintenance mode where Ichor finds it.',
+    'After the wipe, Ichor would not be able to reach the machine in maintenance mode.',
     'Follow the hint, or give `--confirm skip:way-back/NODE` if you can bring it back yourself.',
   ],
   'kubespan-stale-peer': [

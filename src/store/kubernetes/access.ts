@@ -18,7 +18,7 @@ const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 const HINT =
   'In a pod, mount the token of its service account. Elsewhere, name a kubeconfig in ICHOR_STORE_KUBECONFIG.';
 
-/** Never `$KUBECONFIG`: its context follows the cluster that a person works on, and a lock in another store protects nothing. */
+/** Ignores `$KUBECONFIG`: its context changes with the user's work, and a lock taken in the wrong store protects nothing. */
 export function readAccess(env: Env, cwd: string): StoreAccess {
   const kubeconfig = textField(env, 'ICHOR_STORE_KUBECONFIG');
   if (kubeconfig !== undefined) return ofKubeconfig(resolve(cwd, kubeconfig), textField(env, 'ICHOR_STORE_CONTEXT'));
@@ -47,7 +47,7 @@ function ofKubeconfig(path: string, wanted: string | undefined): StoreAccess {
   const refuse = (why: string, hint = 'Correct it, or name another one in ICHOR_STORE_KUBECONFIG.'): never => {
     throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
   };
-  const config = parsed(read(path)) ?? refuse('it is no YAML');
+  const config = parsed(read(path)) ?? refuse('it is not valid YAML');
   const entry = (kind: string, name = ''): Fields => {
     const found = listField(config, `${kind}s`)
       .map(fieldsOf)
@@ -85,7 +85,7 @@ function ofKubeconfig(path: string, wanted: string | undefined): StoreAccess {
   return { target, credentials };
 }
 
-/** The parser's message would quote keys. */
+/** Discards the parser's error, which could quote private keys. */
 function parsed(text: string): Fields | undefined {
   try {
     return fieldsOf(parse(text, { logLevel: 'error' }));

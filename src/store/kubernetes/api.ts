@@ -14,7 +14,7 @@ export interface StoreConnection {
   /** `10.96.0.1:443` */
   readonly server: string;
   readonly namespace: string;
-  /** The first word of every name: records of simulated machines never meet those of real ones. */
+  /** The prefix of every object name, which separates simulated machines' records from real ones. */
   readonly prefix: 'ichor' | 'simulated';
 }
 
@@ -23,9 +23,12 @@ export interface StoreApi extends LeaseServer {
   readonly namespace: string;
   readonly place: string;
   readonly exchange: Exchange;
-  /** A valid name for any words: the first for people, and a digest of all. Without words, what all names of the kind begin with. */
+  /**
+   * Builds a valid object name from the first word, for readability, and a digest of all words. Without words, returns the prefix for that
+   * kind.
+   */
   nameOf(kind: string, ...words: readonly string[]): string;
-  /** By their names, all of one moment. */
+  /** A consistent snapshot of all Leases, by name. */
   leases(): Promise<ReadonlyMap<string, Lease>>;
 }
 
@@ -60,9 +63,9 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
 }
 
 const AWAY =
-  'Try again when that API server answers. To repair its own cluster, set ICHOR_STORE=files: no replica starts a run while the store is away.';
+  'Try again when that API server answers. To repair its own cluster, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
 
-/** The client's own hints are about a cluster that Ichor has made. */
+/** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
 function explained(reason: unknown, method: string, namespace: string): unknown {
   if (!(reason instanceof IchorError)) return reason;
   const isNamespaceMissing = reason.code === 'not-found' && method === 'POST';

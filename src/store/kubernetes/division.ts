@@ -1,6 +1,7 @@
 /**
- * Divides clusters among replicas. Each replica renews one Lease that says that it lives, and each cluster has a Lease that names its replica. This
- * decides only who watches: a change needs the cluster's lock. So a replica keeps watching while the API server is away, when alerts matter most.
+ * Divides clusters among replicas. Each replica renews a heartbeat Lease, and each cluster has a Lease that names its replica. This decides
+ * only who watches; a change also needs the cluster's lock. A replica can therefore keep watching during an API server outage, when alerts
+ * matter most.
  */
 import { createHash } from 'node:crypto';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -29,7 +30,7 @@ export class LeaseDivision implements Division {
     this.#needs = needs;
   }
 
-  /** Rejects where waiting will not help, as with missing rights. */
+  /** Rejects on a permanent failure, such as missing permissions. */
   async start(): Promise<void> {
     this.follow(this.#needs.clusters);
     await this.#round().catch((reason: unknown) => {
@@ -47,7 +48,7 @@ export class LeaseDivision implements Division {
     return this.#own.get(cluster)?.signal;
   }
 
-  /** Without its Lease the replica counts as gone, and its clusters as free. */
+  /** Deletes the replica's Lease, which frees its clusters for the others. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#running;
@@ -79,7 +80,7 @@ export class LeaseDivision implements Division {
     sightings.seeAll(leases, askedAt);
     for (const cluster of this.#own.keys())
       if (leases.get(api.nameOf('watch', cluster))?.holder !== id) this.#drop(cluster);
-    // Replicas that have other files, as for a moment after a commit, count their shares apart.
+    // Replicas with different cluster lists, as happens briefly after a commit, compute their shares separately.
     const group = createHash('sha256').update(JSON.stringify(clusters)).digest('hex').slice(0, 16);
     if (!(await this.#write(api.nameOf('replica', id), leases, `${id} ${group}`))) return;
     const peers = [...leases]

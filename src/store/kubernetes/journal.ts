@@ -1,6 +1,7 @@
 /**
- * The journal in Secrets. An object holds at most 1 MiB, so a run is a row of chunks: writers fill the first one that is not full, and a full one never
- * changes. All readers therefore see one order, which is what lets boot servers agree on who was first. An index lists the runs of a cluster.
+ * Stores the journal in Secrets. An object holds at most 1 MiB, so a run is a sequence of chunks: writers append to the first chunk with room,
+ * and a full chunk never changes. All readers therefore see the same order, so boot servers agree on who was first. An index lists each
+ * cluster's runs.
  */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
@@ -10,20 +11,23 @@ import { recordText, recordValue } from '../records.ts';
 import type { StoreApi } from './api.ts';
 import type { Texts } from './texts.ts';
 
-/** In characters. Each write sends its whole chunk. The largest one has twice as many, of at most three bytes each. */
+/**
+ * A chunk is full at this many characters. Each write sends the whole chunk, which can reach twice this length, at up to three bytes per
+ * character.
+ */
 const CHUNK_LENGTH = 96 * 1024;
 const KEPT_RUNS = 20;
-/** The records of boot servers have names instead, and stay. */
+/** Matches the ids of runs, which expire. Boot servers' journals have names instead, and are kept. */
 const ID_OF_RUN = /^[0-9a-f]{16}$/;
 
 const runIndex = z.array(z.object({ runId: z.string(), startedAt: z.number() }));
 
-/** What is still to be written of one run. */
+/** The unwritten records of one run. */
 interface Backlog {
   readonly run: RunSummary;
-  /** Lines for chunks. They keep their ids when they are sent again, so a lost reply doubles nothing. */
+  /** Lines to append to chunks. A retry reuses their ids, so a lost reply causes no duplicates. */
   readonly pieces: string[];
-  /** As JSON. The first `cut` of them are in `pieces`. */
+  /** The records as JSON. The first `cut` of them are already in `pieces`. */
   readonly records: string[];
   cut: number;
 }
@@ -47,9 +51,9 @@ class ClusterJournal {
   readonly #texts: Texts;
   readonly #cluster: string;
   readonly #backlogs = new Map<string, Backlog>();
-  /** Of the runs that this process has entered into the index: the first chunk that may have room. */
+  /** The first chunk that may have room, for each run that this process has indexed. */
   readonly #ends = new Map<string, number>();
-  /** Full chunks of boot records, which are read every few seconds. */
+  /** A cache of the full chunks of boot journals, which are read every few seconds. */
   readonly #full = new Map<string, string>();
   #last: Promise<unknown> = Promise.resolve();
   #nextFlush: Promise<void> | undefined;
@@ -73,7 +77,7 @@ class ClusterJournal {
     return this.#runsIn(await this.#texts.read(this.#indexName()));
   }
 
-  /** Rejects rather than leave out what this process could not write yet. */
+  /** Flushes first, and rejects if that fails, so that this process's records are never missing. */
   async read(runId: string): Promise<readonly unknown[]> {
     if (this.#backlogs.size > 0) await this.#flush();
     const records = recordsIn(await this.#chunks(runId));
@@ -127,7 +131,7 @@ class ClusterJournal {
     }
   }
 
-  /** Enters a run before its first chunk and takes an old one out after its last, so that no chunk is ever forgotten. */
+  /** Indexes a run before its first chunk is written, and unlists an old run only after deleting its chunks, so that no chunk is orphaned. */
   async #enter(run: RunSummary): Promise<void> {
     const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
     this.#ends.set(run.runId, 0);
@@ -178,7 +182,7 @@ function piecesOf(records: readonly string[]): readonly string[] {
   );
 }
 
-/** Records count from where their last piece is. Those whose writer died before that are left out. */
+/** Reassembles the records, ordered by the position of their last piece. Incomplete ones, whose writer died, are skipped. */
 function recordsIn(chunks: readonly string[]): readonly unknown[] {
   const begun = new Map<string, string>();
   return chunks

@@ -16,14 +16,14 @@ import type { Sightings } from './sightings.ts';
 export interface LeaseParts {
   readonly api: StoreApi;
   readonly sightings: Sightings;
-  /** Of this process, and of no other that ever ran. */
+  /** A globally unique id of this process. */
   readonly id: string;
   readonly leaseMs: number;
 }
 
 export class KubernetesLocks implements LockStore {
   readonly #parts: LeaseParts;
-  /** The clusters by the holders of this process that have, or are asking for, their lock. */
+  /** Maps holder to cluster, for each lock that this process holds or is acquiring. */
   readonly #active = new Map<string, string>();
   #turns = 0;
 
@@ -52,7 +52,7 @@ export class KubernetesLocks implements LockStore {
       place: { namespace: api.namespace, name },
       holder,
       durationMs: leaseMs,
-      // A lock of this process stays behind when the API server is away at the end of a run.
+      // This process leaves a stale lock of its own if the API server is down when a run ends.
       hasEnded: async (other) => sightings.hasRunOut(name) || (processOf(other) === id && !this.#active.has(other)),
     });
     const release = async (): Promise<void> => {
@@ -77,14 +77,14 @@ export class KubernetesLocks implements LockStore {
       const attempt = await lease.take(signal);
       if (attempt.kind === 'held') return undefined;
       if (attempt.kind === 'unread') fence.throwFailure();
-      // The other's clock may spare the wait before a refusal. It never decides a takeover.
+      // The holder's timestamp is trusted only to refuse early, never to take over.
       else if (attempt.isAlive || fence.looksFresh()) return attempt.holder;
       else await sleep(clock, Math.min(attempt.freeInMs, 1_000), signal);
     }
   }
 }
 
-/** Stands between a lock and the API server, and so knows for how long the lock is safe. */
+/** Wraps a lock's Lease calls to track how long the lock stays safe, and aborts `lost` when it no longer is. */
 class Fence implements LeaseServer {
   readonly #parts: LeaseParts;
   readonly #cluster: string;
@@ -133,7 +133,7 @@ class Fence implements LeaseServer {
     return lease !== undefined && Math.abs(this.#parts.api.clock.now() - lease.renewedAt) < lease.durationMs / 2;
   }
 
-  /** Returns when the last call has only lost a race. */
+  /** Rethrows the last call's error. Does nothing if that call only lost a race. */
   throwFailure(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
@@ -171,7 +171,7 @@ function ownerOf(holder: string): LockOwner {
   };
 }
 
-/** A person may have written the Lease. */
+/** Tolerates invalid JSON, since the Lease may have been written by hand. */
 function fieldsIn(holder: string): ReturnType<typeof fieldsOf> {
   try {
     return fieldsOf(JSON.parse(holder));

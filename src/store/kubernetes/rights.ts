@@ -1,4 +1,4 @@
-/** All that the store does in its namespace, as the rules of a Role. */
+/** The RBAC rules that the store needs in its namespace. */
 export const STORE_RIGHTS = [
   { apiGroups: [''], resources: ['secrets'], verbs: ['get', 'create', 'update', 'delete'] },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['get', 'list', 'create', 'update', 'delete'] },

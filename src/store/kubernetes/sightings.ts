@@ -1,4 +1,4 @@
-/** Judges other processes' Leases by this process's clock alone: one has run out when it was seen unchanged for as long as it lasts. */
+/** Detects expired Leases by the local clock alone: a Lease has expired once it is observed unchanged for its whole duration. */
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 
@@ -10,7 +10,7 @@ export class Sightings {
     this.#clock = clock;
   }
 
-  /** `askedAt`: the answer may have been on its way for long, and shows nothing later than that. */
+  /** Records an observation. Expiry is judged at `askedAt`, the request time, since the response may have been delayed. */
   see(name: string, lease: Lease | undefined, askedAt: number): void {
     if (lease === undefined) return void this.#seen.delete(name);
     const known = this.#seen.get(name);
@@ -26,7 +26,7 @@ export class Sightings {
     return this.#seen.get(name)?.isOver === true;
   }
 
-  /** While the API server is away nobody can renew. Afterwards each holder gets the whole time again. */
+  /** Restarts all expiry timers, since no holder can renew while the API server is down. */
   forget(): void {
     this.#seen.clear();
   }

@@ -1,6 +1,6 @@
 /**
- * Texts as Secrets, compressed, and written only over the version that was read. All are Secrets, since a caller may put anything into a record, and
- * a namespace's ConfigMaps are open to every viewer.
+ * Stores compressed strings in Secrets, with optimistic concurrency. ConfigMaps would be readable by every viewer, and a record may hold
+ * sensitive data.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { StoreApi } from './api.ts';
 export interface Texts {
   /** Undefined when there is none. */
   read(name: string): Promise<string | undefined>;
-  /** Resolves with the text as it is afterwards; undefined removes it. `change` is called again when another process was faster. */
+  /** Updates the text and resolves with the result; returning undefined deletes it. `change` is called again after a write conflict. */
   change(name: string, change: (before: string | undefined) => string | undefined): Promise<string | undefined>;
 }
 
@@ -24,7 +24,7 @@ interface Stored {
 
 const FORMAT = RECORD_FIELDS.format;
 const KEY = 'text.gz';
-/** In each round one of the writers succeeds. */
+/** The retry limit for write conflicts. One competing writer succeeds in each round. */
 const ATTEMPTS = 60;
 
 export function createTexts(api: StoreApi): Texts {
@@ -37,7 +37,10 @@ export function createTexts(api: StoreApi): Texts {
         if (text === before?.text || (await writeSecret(api, name, before, text))) return text;
         await sleep(api.clock, attempt * 5);
       }
-      throw new IchorError('world-moved', `${name} in ${api.place} cannot be written: others change it all the time`);
+      throw new IchorError(
+        'world-moved',
+        `${name} in ${api.place} cannot be written: other processes keep changing it`,
+      );
     },
   };
 }
@@ -58,11 +61,11 @@ async function readSecret(api: StoreApi, name: string): Promise<Stored | undefin
     const text = gunzipSync(Buffer.from(textAt(map(secret, 'data'), KEY) ?? '', 'base64')).toString();
     return { text, resourceVersion: textAt(metadata, 'resourceVersion') ?? '' };
   } catch (cause) {
-    throw new IchorError('invalid-input', `${title} is no record of Ichor`, { hint: 'Delete it.', cause });
+    throw new IchorError('invalid-input', `${title} is not an Ichor record`, { hint: 'Delete it.', cause });
   }
 }
 
-/** False when it is not as it was read any more. */
+/** False if the Secret has changed since it was read. */
 function writeSecret(api: StoreApi, name: string, before: Stored | undefined, text?: string): Promise<boolean> {
   const version = before && { resourceVersion: before.resourceVersion };
   const body = JSON.stringify(
