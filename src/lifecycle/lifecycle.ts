@@ -53,9 +53,9 @@ import { bindPlan } from './subjects.ts';
 
 export interface LifecycleParts extends StatusParts {
   readonly runId: string;
-  /** Resolves when `rendered` has all secrets; absent when it has them already. Until then it is good enough to plan with. */
+  /** Resolves when `rendered` has all secrets; absent if it already does. Planning need not wait for it. */
   readonly secretsMade?: Promise<void>;
-  /** Charts and manifests of what is installed into the cluster. */
+  /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly powerOf?: PowerOf;
   /** The secrets were made for this run, so no machine has been a node of this cluster. */
@@ -63,7 +63,7 @@ export interface LifecycleParts extends StatusParts {
   /** Gets every event, in order. */
   readonly sink: EventSink;
   readonly journal: Journal;
-  /** False: the journal is only read. */
+  /** If false, the journal is read but not written. */
   readonly isJournaled?: boolean;
   readonly notes?: Notes;
   readonly locks: LockStore;
@@ -75,17 +75,17 @@ export interface LifecycleParts extends StatusParts {
   readonly rotation?: NonNullable<StepTools['rotation']>;
   readonly gates?: AskGates;
   readonly gateCommands?: readonly GateCommands[];
-  /** The words of `--confirm`, as they were typed. */
+  /** The `--confirm` values, as typed. */
   readonly confirmed?: Iterable<string>;
   /** `--prune` */
   readonly prunes?: boolean;
   readonly rebootMode?: StepTools['rebootMode'];
-  /** The journal could not be written; the run goes on. Called once. */
+  /** Called once if the journal cannot be written. The run continues. */
   readonly onJournalFailure?: (why: string) => void;
 }
 
 export interface Lifecycle {
-  /** What `apply` would do. `nodes`: only for these. */
+  /** Plans `apply` without running it, optionally only for `nodes`. */
   plan(
     request: { readonly nodes?: ReadonlySet<string> },
     signal: AbortSignal,
@@ -95,7 +95,7 @@ export interface Lifecycle {
     operation: Operation,
     signal: AbortSignal,
   ): Promise<Pick<Reading, 'plan' | 'note'> & { readonly observation: Observation }>;
-  /** Takes the cluster's lock. Rejects with `refused` when another run holds it; all other endings are in the result. */
+  /** Runs an operation under the cluster's lock. Rejects with `refused` if another run holds the lock; any other outcome is returned. */
   run(operation: Operation, request: RunRequest, signal: AbortSignal): Promise<RunResult>;
   /** Runs `converge`. */
   apply(request: RunRequest & { readonly nodes?: ReadonlySet<string> }, signal: AbortSignal): Promise<RunResult>;
@@ -103,15 +103,15 @@ export interface Lifecycle {
   otherRun(signal: AbortSignal): Promise<string | undefined>;
   /** Checks the current state once. */
   status(signal: AbortSignal, options?: StatusOptions): Promise<Assessment>;
-  /** The running configs of the nodes, without secrets: for plans that are made elsewhere. */
+  /** The nodes' running configs without secrets, for planning on another computer. */
   redactedConfigs(signal: AbortSignal): Promise<SeenConfigs>;
-  /** The same for the add-ons that run as the file wants them. */
+  /** The add-ons that match the file, also for planning on another computer. */
   seenAddons(observation: Observation): SeenAddons;
-  /** Those that the file wants kept, as they are now. */
+  /** Reads the current values of the Secrets listed under `keep`. */
   keptSecrets(signal: AbortSignal): Promise<readonly Manifest[]>;
-  /** Resolves after `pauseMs`, or soon after a node that answers was heard to have changed. Rejects when stopped. */
+  /** Resolves after `pauseMs`, or soon after a change event from a node. Rejects if aborted. */
   rest(pauseMs: number, signal: AbortSignal): Promise<void>;
-  /** The connections of the last observation, to read more than it holds. */
+  /** The last observation's connections, for reading additional data. */
   readonly sessions: {
     talos(node: string, signal: AbortSignal): Promise<TalosNodeSession | undefined>;
     kubernetes(): KubernetesSession | undefined;
@@ -120,7 +120,7 @@ export interface Lifecycle {
   close(): Promise<void>;
 }
 
-/** A whole cluster is looked at anew for a change: not more often than this. */
+/** Debounce delay after a change event, since each one causes an observation of the whole cluster. */
 const GATHER_MS = 1_000;
 
 export function createLifecycle(parts: LifecycleParts): Lifecycle {
@@ -184,7 +184,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   };
 }
 
-/** The operation of a library user may write its steps as plain data. */
+/** Attaches kinds to the steps, since a library user's operation may return them as plain data. */
 function bound(operation: Operation): Operation {
   return { ...operation, plan: (input, facts) => bindPlan(operation.plan(input, facts)) };
 }
@@ -195,7 +195,7 @@ function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { ku
     session: () => kubernetes.session(),
     place: LEASE_PLACE,
     holder: holderText(owner, runId),
-    // A run in this computer's journal had the lock that this one holds now.
+    // A run in the local journal must have ended, since this run now holds the lock that it needed.
     async hasEnded(holder) {
       const runs = await journal.runs(cluster.name).catch(() => []);
       return runs.some((run) => isRunOf(holder, owner.host, run.runId));
@@ -239,7 +239,7 @@ async function readKeptFrom(
   if (session === undefined)
     throw new IchorError('unreachable', 'the Kubernetes API does not answer: no Secret can be read');
   const kept = await readKeptSecrets(session.objects, keep?.secrets ?? [], signal);
-  // The cluster that they come from has no need of them.
+  // Mark the kept Secrets as installed, since this cluster already has them.
   const done = { title: 'kept-secrets', digest: 'saved', objects: [] };
   await writeInventory(session.objects, 'kept-secrets', done, { signal });
   return kept;
@@ -321,7 +321,7 @@ function restOf({ cluster }: LifecycleParts, observer: LiveObserver, pauseMs: nu
   return { pauseMs, gatherMs: Math.min(GATHER_MS, pauseMs), news };
 }
 
-/** Every open call of every node listens to the one signal that stops the run: Node's warning about a leak would be wrong. */
+/** Disables Node.js' listener leak warning, since every pending call listens to the run's one abort signal. */
 function allowManyListeners(signal: AbortSignal): void {
   setMaxListeners(0, signal);
 }
@@ -335,7 +335,7 @@ function journalSink(parts: LifecycleParts): { readonly sink: EventSink; readonl
   };
   return {
     sink(event) {
-      // Also after a failure: a store that was away takes the earlier events along with the next one.
+      // Keep appending after a failure: a store that recovers writes the missed events along with the next one.
       if (parts.isJournaled !== false) last = parts.journal.append(parts.cluster.name, event).catch(fail);
     },
     settled: () => last,

@@ -32,7 +32,7 @@ import { destroy, destroyAll, remove, reset, TEARDOWN_STEPS } from './teardown/i
 import { VMS_STEPS } from './vms/index.ts';
 import { VOLUMES_STEPS, wipe } from './volumes/index.ts';
 
-/** The kinds of steps, by folder. `apply` and `rebuild` plan only with those of the others. */
+/** The step kinds of each folder. `apply` and `rebuild` use only other folders' kinds. */
 export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
   core: CORE_STEPS,
   config: CONFIG_STEPS,
@@ -54,7 +54,7 @@ export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
   rebuild: [],
 };
 
-/** Every operation. The command line, the library, the table of mistaken machines and the fault schedules all take them from here. */
+/** All operations, as used by the command line, the library, and the wrong-machine and fault-schedule tests. */
 export const operations = {
   apply: converge,
   reboot,
@@ -91,7 +91,7 @@ export function bindStep<S extends Step>(step: S): S {
   return kind === undefined ? step : withKind(step, kind);
 }
 
-/** For plans from outside: a saved plan, a journal, or an operation of a library user. */
+/** Attaches kinds to the steps of an external plan: a saved one, one from a journal, or a library user's. */
 export function bindPlan(plan: Plan): Plan {
   const { steps, held, left } = plan;
   return {

@@ -176,7 +176,10 @@ describe('a node is removed', () => {
     const refused = await remove('cp-2', true);
     const result = await remove('cp-2');
 
-    expect(refused).toMatchObject({ exit: 4, message: 'without cp-2 etcd has no majority that could let it go' });
+    expect(refused).toMatchObject({
+      exit: 4,
+      message: 'etcd would have no quorum to remove cp-2 once that node is off',
+    });
     expect(result.exit, result.message).toBe(0);
     expect(known()).toEqual([['cp-1'], ['cp-1']]);
   });

@@ -58,7 +58,7 @@ describe('a renumbered file', () => {
     for (const part of [
       'the old network and 10.0.5.0/24 must be routed to each other',
       'no DHCP server may hand out 10.0.5.101, 10.0.5.102, 10.0.5.103, 10.0.5.104',
-      'the VIP 10.0.4.100 goes with the last control plane that has it; 10.0.5.100 takes its place',
+      'the VIP 10.0.4.100 disappears once the last control plane drops it; 10.0.5.100 takes its place',
       '`ichor talosconfig` writes the new ones',
     ])
       expect(outside.join('\n')).toContain(part);

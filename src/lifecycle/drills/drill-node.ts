@@ -8,7 +8,7 @@ import type { NodeDrill } from '../core/engine/event.ts';
 type NodeDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
 
 export interface DrillWatch {
-  /** The node was asked to reboot: times count from here. */
+  /** Starts the timers. Call it when the reboot is requested. */
   begin(): void;
   end(): Promise<NodeDrill>;
 }
@@ -16,7 +16,7 @@ export interface DrillWatch {
 const PAUSE_MS = 1_000;
 const PATIENCE_MS = 1_000;
 
-/** `node`: the name of its Node. Resolves after the first look, which tells what was wrong before. */
+/** `node` is the Kubernetes Node name. Resolves after a first poll, which records existing problems as a baseline. */
 export async function watchDrill(parts: NodeDrillParts, node: string, signal: AbortSignal): Promise<DrillWatch> {
   const { clock } = parts;
   const stop = new AbortController();
@@ -24,7 +24,7 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
   const [silence, unready, pending, unwatched] = [new Spans(), new Spans(), new Spans(), new Spans()];
   const [wasSilent, wasPending] = await Promise.all([isSilent(parts, either), pendingPods(parts, either)]);
   let begunAt: number | undefined;
-  /** Each in a loop of its own: one that waits for a silent server must not delay the others. */
+  /** Each probe has its own loop, so that an unresponsive server does not delay the other probes. */
   const follow = async (spans: Spans, look: () => Promise<readonly string[] | undefined>): Promise<void> => {
     while (!either.aborted) {
       const at = monotonic(clock);
@@ -59,7 +59,7 @@ export async function watchDrill(parts: NodeDrillParts, node: string, signal: Ab
   };
 }
 
-/** For how long things were in a bad state: from the first look that saw it to the first that did not. */
+/** Measures how long each named item is unhealthy, from the first poll that shows it to the first that does not. */
 class Spans {
   readonly #since = new Map<string, number>();
   #longest: { readonly name: string; readonly ms: number } | undefined;

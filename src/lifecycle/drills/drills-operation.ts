@@ -1,4 +1,4 @@
-/** Failures that are brought on purpose, in a cluster that is well, to measure what its users notice. */
+/** Causes deliberate failures in a healthy cluster, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
 import { whyNotUp } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
@@ -45,7 +45,7 @@ export function drillVip(): Operation<VipHolder> {
     command: 'ichor drill vip',
     goal: 'test the failover of the VIP',
     sends: 'none',
-    // Its own look at the API servers refuses it then, with the reason.
+    // If the API is down, `readVip` refuses the drill with a more specific reason.
     withoutLease: 'runs',
     read: ({ tools }, _, signal) => readVip(tools, signal),
     plan(input, { address, owner }) {

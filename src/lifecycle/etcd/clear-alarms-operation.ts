@@ -1,4 +1,4 @@
-/** Ends etcd's alarm NOSPACE: a backup, a defragmentation of every member, the disarm, and a write that proves it. */
+/** Clears etcd's NOSPACE alarm: takes a backup, defragments every member, disarms the alarm and tests a write. */
 import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
@@ -84,7 +84,7 @@ export const testWrite = defineTask({
   does: 'test a write',
   evidence: 'a ConfigMap was written and deleted',
   needsApi: true,
-  // A run that the alarm has held up gets its Lease back at this point.
+  // A run that was blocked by the alarm may regain its Lease at this point.
   traits: { helpsLeaseHolder: true },
   async run(_, context) {
     const [{ objects }, { signal, clock, observation }] = [apiOf(context), context];

@@ -1,4 +1,4 @@
-/** Gives the free space in etcd's database files back to the disks, one member at a time and the leader last. */
+/** Defragments etcd's database files to free disk space, one member at a time and the leader last. */
 import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
@@ -16,7 +16,7 @@ export function defrag(): Operation<readonly MemberReport[]> {
   return {
     command: 'ichor etcd defrag',
     sends: 'none',
-    // A full etcd takes no Lease, and this makes room in it.
+    // A full etcd cannot store the Lease, and this operation frees the space.
     withoutLease: 'runs',
     read: readMembers,
     plan(input, members) {
@@ -29,11 +29,11 @@ export function defrag(): Operation<readonly MemberReport[]> {
   };
 }
 
-/** After the steps that the draft has. */
+/** Appends one step per member, after the draft's existing steps. */
 export function planDefragmentation(draft: Draft, members: readonly MemberReport[]): void {
   const leader = members.find(({ role }) => role === 'leader')?.node;
   const { voters, size } = draft.inventory.etcd;
-  // A member answers nothing meanwhile.
+  // All members must be healthy, because a member is unavailable while it is defragmented.
   if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
     throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
       hint: 'Nothing was changed. `ichor status` shows the members.',
@@ -49,7 +49,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
     });
 }
 
-/** Of the healthy voters. */
+/** Reads the report of each healthy voter. */
 export async function readMembers(
   { tools: { reach } }: RunParts,
   { observation }: PlanInput,
@@ -62,7 +62,7 @@ export async function readMembers(
   return (await Promise.all(reports)).flat();
 }
 
-/** A second defragmentation does no harm, and the call returns when it has ended. */
+/** The call blocks until the defragmentation ends, and is safe to repeat. */
 export const defragmentEtcd = defineStep<NodeStep>({
   kind: 'defragment-etcd',
   scope: 'node',

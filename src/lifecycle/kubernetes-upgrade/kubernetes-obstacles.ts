@@ -1,4 +1,4 @@
-/** What a cluster has that a later Kubernetes does not: arguments, objects, and kubelets that would be too old or cannot follow. */
+/** Finds blockers of a Kubernetes upgrade: removed arguments and APIs, and kubelets that are too old or unreachable. */
 import { shellWord } from '../../base/shell-word.ts';
 import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
@@ -38,7 +38,7 @@ export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], versio
       return [
         obstacle(
           `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
-          'Take it out of the file, and run this again. What a node has by itself goes with `ichor apply --prune`.',
+          'Take it out of the file, and run this again. If it was set directly on the node, `ichor apply --prune` removes it.',
           node,
         ),
       ];
@@ -52,20 +52,20 @@ export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], versio
   ];
 }
 
-/** One that is not Ichor's to update. It may be as far behind as a kubelet. */
+/** Checks a kube-proxy that Ichor does not manage, using the kubelet's version skew limit. */
 function oldProxy({ manifests }: Observation, version: string): readonly Finding[] {
   return ((manifests && valueOf(manifests)) ?? []).flatMap(({ object, state, why, image = '' }) => {
     const runs =
       object.endsWith('/kube-proxy') && (state === 'foreign' || state === 'edited') ? imageVersion(image) : undefined;
     if (runs === undefined || parseVersion(version).minor - parseVersion(runs).minor <= KUBELET_SKEW) return [];
     return obstacle(
-      `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'it is not of Talos'}`,
-      'Give it the version that the API servers have now, in the place where it is kept. Then run this again.',
+      `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'Talos does not manage it'}`,
+      'Update it to the current version of the API servers, with the tool that manages it. Then run this again.',
     );
   });
 }
 
-/** Its kubelet could not follow, and the update of kube-proxy would wait for its pod without end. */
+/** An unreachable node blocks the upgrade: its kubelet cannot be upgraded, and the kube-proxy rollout would wait forever. */
 function absentNodes({ cluster, observation }: PlanInput, version: string): readonly Finding[] {
   const silent = observation.nodes
     .filter(({ node, reached }) => reached.kind === 'unreachable' && registeredNode(node, observation) !== undefined)
@@ -92,12 +92,12 @@ function lostObjects({ removedObjects: found }: Observation, version: string): r
     .map(({ resource, names, minor }) =>
       obstacle(
         `Kubernetes ${minor} does not serve ${resource} any more, and the cluster has these objects: ${names.join(', ')}`,
-        'Delete them, or bring them to a later version of their API with what has made them.',
+        'Delete them, or migrate them to a later API version with the tool that created them.',
       ),
     );
 }
 
-/** No obstacle: `managedFields` may name a writer that is long gone. */
+/** These findings do not block the upgrade, since `managedFields` may name a writer that no longer exists. */
 export function outdatedManifests({ removedObjects }: Observation): readonly Finding[] {
   return ((removedObjects && valueOf(removedObjects)) ?? [])
     .filter(({ successor }) => successor !== undefined)

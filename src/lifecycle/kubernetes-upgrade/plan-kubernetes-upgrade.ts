@@ -1,7 +1,6 @@
 /**
- * The steps to another Kubernetes version, in the order of `talosctl upgrade-k8s`: images pulled, then the API servers, controller managers and
- * schedulers, each on one control plane after another, then the kubelets one by one. What runs a version already has no step, so that any run continues
- * the one before.
+ * Plans a Kubernetes upgrade in the order of `talosctl upgrade-k8s`: image pulls, API servers, controller managers, schedulers, then kubelets,
+ * one node at a time. Upgraded components get no step, so any run resumes the previous one.
  */
 import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
@@ -33,12 +32,12 @@ export const PARTS_IN_ORDER: readonly ImagePart[] = [
   'kubelet',
 ];
 
-/** Adds the steps that bring the cluster to `version`, the next one on its way. Called when all other steps are there: these come after them. */
+/** Adds the steps of the upgrade to `version`, the next stage. Call it last, since these steps follow all others. */
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (whyNotUp(cluster, observation) !== undefined) return [];
   const due = dueParts(draft, version);
-  // All of it waits: with a part of it, API servers of two versions might serve for days.
+  // Postpone the whole upgrade: a partial one could leave API servers on two versions for days.
   if (due.some(({ node }) => whyNotChanged(cluster, observation, node.name) !== undefined)) return [];
   const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const isSynced = manifests.every(
@@ -46,7 +45,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   );
   if (due.length === 0 && isSynced) return [];
   const obstacles = obstaclesTo(draft.input, due, version);
-  // A planned change may take them away: the next round looks again.
+  // A planned config change may remove the obstacles, so check again in the next round.
   if (obstacles.length > 0)
     return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
@@ -60,12 +59,12 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   return [...updated(manifests, version), ...leftAlone(draft, manifests)];
 }
 
-/** What is known now against the stages after this one. `version`: that of this stage; absent while Talos goes first. */
+/** Reports known blockers of later stages. `version` is this stage's Kubernetes version; absent in a Talos stage. */
 export function laterKubernetesFindings(draft: Draft, version: string | undefined): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const last = tagOf(cluster.kubernetes);
   const outdated = outdatedManifests(observation);
-  // A planned change may take an argument away.
+  // A planned config change may remove an unsupported argument.
   if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
   const isRefusedNow = version !== undefined && obstaclesTo(draft.input, dueParts(draft, version), version).length > 0;
   const due = isRefusedNow ? [] : dueParts(draft, last);
@@ -91,14 +90,17 @@ function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding
   };
 }
 
-/** Whether the run goes on with an upgrade of Kubernetes that is not among the steps. `version` is absent while Talos goes first. */
+/** True if a later round of this run upgrades Kubernetes. `version` is absent in a Talos stage. */
 export function isKubernetesNext({ steps }: Draft, version: string | undefined, findings: readonly Finding[]): boolean {
   return version === undefined
     ? steps.some(({ kind }) => kind === 'upgrade')
     : findings.some(({ rule }) => rule === FOLLOWS);
 }
 
-/** `--confirm sync:manifests`, of this run or of one that was stopped, where no upgrade does it anyway: after the configs that they are made of. */
+/**
+ * Plans the sync that this run or an interrupted one requested with `--confirm sync:manifests`, unless an upgrade includes it. It runs after
+ * the config changes.
+ */
 export function planManifestSync(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const isDue = observation.areManifestsDue === true;
@@ -140,7 +142,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
     .some((difference) => isOfManifest(difference) && difference.change === 'removed' && difference.mayGo === true);
   if (!isRemoved) return [];
   const message =
-    'an inline manifest goes from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
+    'an inline manifest is removed from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
   return [
     {
       ...byRule('manifest-stays'),
@@ -150,7 +152,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
   ];
 }
 
-/** Talos' own objects that the sync will write, as far as it is known now. kube-proxy's manifest gets the new version on the way. */
+/** Lists the objects that the sync is expected to update, including kube-proxy, whose manifest gets the new version during the upgrade. */
 function updated(manifests: readonly ManifestLook[], version?: string): readonly Finding[] {
   const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
     const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
@@ -174,7 +176,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
   );
   syncManifests.add(draft, {
     args: { version, ...(!hasProxy && { hasNoProxy: true }) },
-    because: 'Talos does not change what its manifests have made',
+    because: 'Talos does not update the objects that its manifests created',
     impact: 'live',
     preconditions: ['objects of GitOps, Helm or a person are left alone'],
     waitsFor: after,
@@ -183,7 +185,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
   });
 }
 
-/** Each with its owner, which alone can bring it to the new version. */
+/** Lists the objects that the sync skips, with the owners who must update them. */
 function leftAlone({ input }: Draft, manifests: readonly ManifestLook[]): readonly Finding[] {
   const { missingObjects } = input.observation;
   const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
@@ -213,7 +215,7 @@ interface DuePart {
   readonly seen: KubernetesPart;
 }
 
-/** In the order in which they go. */
+/** The components to upgrade, in upgrade order. */
 function dueParts(draft: Draft, version: string): readonly DuePart[] {
   const { cluster, observation } = draft.input;
   const nodes = nodesInTurn(cluster, observation).toSorted(
@@ -230,12 +232,13 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
       const running = runningVersion(seen, observed);
       const from = running ?? imageVersion(seen.wantedImage) ?? seen.wantedImage;
       if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
-      // An earlier run may have brought it further than this stage.
+      // An earlier run may have upgraded the component beyond this stage.
       if (image !== last && isNewer(from, version)) return [];
       return [{ name, node, observed, image, from, seen }];
     }),
   );
-  // A static pod that starts anew has no image for a moment, and a kubelet without its Node no version. An upgrade waits for them, but that alone is none.
+  // A restarting static pod briefly reports no image, and an unregistered kubelet no version. An upgrade waits for them, but they alone do not
+  // trigger one.
   const isStarting = ({ seen, image, observed }: DuePart): boolean =>
     (seen.name === 'kubelet'
       ? runningVersion(seen, observed) === undefined
@@ -243,7 +246,7 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
   return due.every(isStarting) ? [] : due;
 }
 
-/** The image of the file, or an earlier version of it while the cluster is on its way. */
+/** The file's image, retagged to `version` in an intermediate stage. */
 function onTheWay(last: string, version: string): string {
   const wanted = imageVersion(last);
   return wanted === undefined || compareVersions(wanted, version) <= 0 ? last : imageAt(last, version);
@@ -268,7 +271,7 @@ interface Pulls {
   readonly before: readonly string[];
 }
 
-/** Returns their ids. */
+/** Returns the ids of the pull steps. */
 function planPulls(draft: Draft, { due, version, before }: Pulls): readonly string[] {
   const nodes = [...new Set(due.map(({ node }) => node))];
   return nodes.flatMap((node) => {

@@ -6,13 +6,13 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
-/** The Kubernetes with which a node joins while the control planes have an older one than the file; it is upgraded with them. */
+/** The version for a joining node if the control planes are behind the file. The node is later upgraded with them. */
 export function joiningVersion(input: PlanInput): string | undefined {
   const runs = lowestControlPlane(input);
   return runs !== undefined && compareVersions(runs, input.cluster.kubernetes) < 0 ? runs : undefined;
 }
 
-/** Of the static pods that run. */
+/** The lowest version among the control planes' running static pods. */
 export function lowestControlPlane({
   cluster,
   observation,

@@ -1,4 +1,4 @@
-/** What a node leaves in the cluster when it is gone: its entry in the list of etcd's members, and its Node. Steps that take both away. */
+/** Plans the removal of the etcd member and the Node that a departed node leaves behind. */
 import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
@@ -45,8 +45,8 @@ export function addNodeRemoval(draft: Draft, node: MachineSpec, name: string): v
 }
 
 /**
- * Before a machine without any data takes the place of a node: etcd takes no new member while an old one is missing or has its address, and the Node of
- * another machine would keep pods whose volumes went with that one.
+ * Removes the old member and Node before a blank machine replaces a node. etcd admits no new member while an old one is down or has its
+ * address, and the old Node would keep pods whose volumes are gone.
  */
 export function planTakeover(draft: Draft, node: NodeSpec): void {
   const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
@@ -58,13 +58,13 @@ export function planTakeover(draft: Draft, node: NodeSpec): void {
 }
 
 function formerMember({ inventory }: Draft, { spec, seen, member }: Binding): EtcdMember | undefined {
-  // What is on its disk may be that member's data.
+  // The machine must be blank, since data on its disk may belong to that member.
   const isBlank = seen.reached.kind === 'maintenance' && valueOf(seen.facts.etcd)?.kind === 'none';
   const mayRemove = spec.role === 'controlplane' && isBlank && inventory.etcd.voters.some(({ healthy }) => healthy);
   return mayRemove ? member : undefined;
 }
 
-/** A control plane that was taken out of the file is not removed only because a new one has its address. */
+/** Asks for consent before removing an unlisted control plane whose address a new one takes over. */
 export function takeoverFindings(draft: Draft): readonly Finding[] {
   return draft.input.cluster.nodes.flatMap((node) => {
     const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
@@ -81,7 +81,7 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
   });
 }
 
-/** A control plane that was wiped without leaving etcd, and whose name a worker has now. `ichor remove` would wipe that worker. */
+/** Removes the stale etcd member of a wiped control plane whose name now belongs to a worker. `ichor remove` would wipe that worker. */
 export function planFormerRoles(draft: Draft): readonly Finding[] {
   return draft.inventory.bindings.flatMap(({ spec, seen, member }): readonly Finding[] => {
     const { name } = spec;
@@ -106,7 +106,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
   });
 }
 
-/** etcd takes no new member while a voter is missing (strict reconfig check). Called when the steps of etcd are planned. */
+/** Reports joins that etcd rejects while a voter is missing (strict reconfig check). Call it after the etcd steps are planned. */
 export function blockedJoinFindings({ input, inventory, steps }: Draft): readonly Finding[] {
   const { observation } = input;
   const joining = steps.flatMap(({ kind, node = '' }) => {

@@ -1,6 +1,6 @@
 /**
- * Nodes that run at other addresses than the file says: they belong to this cluster, and are no new machines to be brought up. Each moves when it is named
- * with `--confirm`. What has to follow outside of the cluster is listed.
+ * Reports cluster nodes whose address differs from the file, so that they are not treated as new machines. Each move needs `--confirm`. Also
+ * lists the changes needed outside the cluster.
  */
 import { shellWord } from '../../base/shell-word.ts';
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
@@ -86,14 +86,17 @@ function hindranceOf(
   return about(node, {
     ...byRule('renumbered'),
     message: where,
-    // Once is enough for all of them.
+    // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
       hint: `If you want it to move, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Else put the address in the file back.`,
     }),
   });
 }
 
-/** A node that is to move is barred from the rest of the plan, which would otherwise name these only in the next run. */
+/**
+ * Lists the missing reboot consents now. A node awaiting a move is excluded from the plan, so they would otherwise appear only in the next
+ * run.
+ */
 function missingReboots(
   { nodes }: Observation,
   moves: readonly NodeMove[],
@@ -109,7 +112,7 @@ function missingReboots(
   });
 }
 
-/** A node that Kubernetes knows at its wanted address is only away. */
+/** Unreachable nodes that may still have their old address, since Kubernetes does not list them at the new one. */
 function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   return cluster.nodes.filter((node) => {
     const observed = nodeIn(observation, node.name);
@@ -119,7 +122,7 @@ function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeS
   });
 }
 
-/** The API server refuses a token of another issuer. The kubelet renews the token of a pod after four fifths of an hour. */
+/** The API server rejects tokens from the old issuer, and the kubelet renews a pod's token only after 48 minutes. */
 function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const [former] = controlPlanes(cluster).flatMap((node) => {
     const seen = nodeIn(observation, node.name);
@@ -139,7 +142,7 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
   ];
 }
 
-/** The node asks for its address, and gets another one than the file says: nothing on the node would change that. */
+/** Reports a node whose DHCP lease differs from the file's reservation, which no node config can fix. */
 function reservationFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const observed = nodeIn(observation, node.name);
@@ -163,7 +166,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
   });
 }
 
-/** What nobody but a person can change, and what the move waits for on the way there. */
+/** Lists the changes that the user must make outside the cluster, including the move's prerequisites. */
 function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
   const { endpoint, network } = cluster;
   const planes = moves.filter(({ node }) => node.role === 'controlplane');
@@ -199,7 +202,7 @@ function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly Nod
     ...(formerVip === undefined || formerVip === network.vip
       ? []
       : [
-          `the VIP ${formerVip} goes with the last control plane that has it; ${network.vip ?? 'no other one'} takes its place`,
+          `the VIP ${formerVip} disappears once the last control plane drops it; ${network.vip ?? 'no other one'} takes its place`,
         ]),
     ...(planes.length > 0 ? ['talosconfigs name the old addresses: `ichor talosconfig` writes the new ones'] : []),
   ];
@@ -209,7 +212,7 @@ function changeOf(differences: readonly ConfigDifference[], path: RegExp): Confi
   return differences.find((difference) => path.test(difference.path));
 }
 
-/** A field of an interface until 1.11, then a document that bears the address as its name. */
+/** The VIP is an interface field up to Talos 1.11, and later a document named after the address. */
 function runningVip(differences: readonly ConfigDifference[]): string | undefined {
   const field = changeOf(differences, /\bvip\.ip$/);
   const [, name] =

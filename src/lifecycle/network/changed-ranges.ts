@@ -1,4 +1,4 @@
-/** The ranges of pods and Services, and the DNS domain, cannot change in a running cluster. A node that joined with those of the file would not fit in. */
+/** Keeps a node from joining with different pod or Service ranges or DNS domain, since these cannot change in a running cluster. */
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';

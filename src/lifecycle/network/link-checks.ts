@@ -1,6 +1,6 @@
 /**
- * The network that a node will have, compared with the links that the machine really has, before its config is sent: a
- * static address on a link that does not exist takes the machine off the network for good.
+ * Checks a node's network config against the machine's actual links before sending it. A static address on a missing link would disconnect the
+ * machine permanently.
  */
 import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
@@ -16,7 +16,7 @@ import { describeSelector, type EffectiveLink } from '../../talos/effective/link
 
 export type LinkRemark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
-/** The node, and whether its own address is to go on the link. */
+/** `isPrimary` is true if the link carries the node's own address. */
 interface LinkOwner {
   readonly node: NodeSpec;
   readonly isPrimary: boolean;
@@ -33,7 +33,7 @@ export function checkLinks(cluster: Cluster, node: NodeSpec, observed: readonly 
   return [...remarks, ...missingPorts(node, links, physical)];
 }
 
-/** Talos makes a bond or a bridge of the ports that it finds, and says nothing of the others. */
+/** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. */
 function missingPorts(
   node: NodeSpec,
   links: readonly EffectiveLink[],
@@ -107,7 +107,7 @@ function mayGetName({ platform, image, patches }: NodeSpec, name: string, physic
   return physical.some((link) => isPlain(link.name) !== isPlain(name));
 }
 
-/** Where the address of the node itself is to go there must be a cable. */
+/** Reports a primary link that has no cable connected. */
 function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly LinkRemark[] {
   if (!isPrimary || found.up) return [];
   return [
@@ -133,11 +133,12 @@ function missing(
         : link.dhcp
           ? 'DHCP'
           : 'its settings';
-  const there = physical.length === 0 ? 'are none' : `are ${physical.map(describe).join(', ')}`;
+  const there =
+    physical.length === 0 ? 'it has no physical links' : `its physical links are ${physical.map(describe).join(', ')}`;
   return {
     severity,
     rule: 'link-missing',
-    message: `${node.name}: ${use} belongs on ${describeSelector(link.selector)}, which the machine does not have; of physical links there ${there}`,
+    message: `${node.name}: ${use} belongs on ${describeSelector(link.selector)}, which the machine does not have; ${there}`,
     hint:
       severity === 'error'
         ? `With its config the machine would lose the network. Correct \`${link.selector.kind === 'name' ? 'link' : 'mac'}\`.`

@@ -1,4 +1,7 @@
-/** Talos takes a config with an address for a link that is not there, or a route by a gateway that no link reaches, and only logs that it cannot make them. */
+/**
+ * Verifies a config in try mode. Talos accepts an address on a missing link or a route through an unreachable gateway, and only logs the
+ * failure.
+ */
 import { canonicalIp } from '../../spec/ip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
@@ -8,10 +11,10 @@ import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeSelector } from '../../talos/effective/links.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 
-/** The addresses and routes that the tried config adds and the node does not have, in words. */
+/** Describes the addresses and routes that the tried config adds but the node lacks. */
 export async function missingOfTried({ session, options }: OpenNode, held: HeldConfigs): Promise<readonly string[]> {
   const before = partsOf(held.persistent?.text ?? held.active.text);
-  // Also one that has moved to another link: that link may not be there.
+  // Include addresses and routes that moved to another link, which may not exist.
   const added = partsOf(held.active.text)
     .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
     .map(({ text }) => text);

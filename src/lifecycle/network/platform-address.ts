@@ -1,4 +1,4 @@
-/** After a move: takes the old address out of META key 10 or the cloud-init drive. Talos would keep it on the link beside the new one. */
+/** Removes the old address from META key 10 or the cloud-init drive after a move. Otherwise Talos would keep both addresses on the link. */
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
@@ -19,7 +19,7 @@ export async function dropPlatformAddress(
   node: OpenNode,
   context: StepContext,
 ): Promise<ActionOutcome> {
-  // The trial may have passed by way of the old address, and this change has no way back.
+  // Test the new address first: the trial may have passed over the old one, and this change cannot be rolled back.
   const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
   if (to !== '' && isDirect && (await context.reach.portState(to, TALOS_API_PORT, context.signal)) !== 'open')
     throw new IchorError('failed', `${node.name} has the address ${to}, but does not answer there`, {
@@ -38,7 +38,10 @@ export async function dropPlatformAddress(
 const entries = z.array(z.record(z.string(), z.unknown())).nullish();
 const metaDocument = z.looseObject({ addresses: entries, routes: entries });
 
-/** The document of the file; else the node's own with the new address and gateway. Undefined when the node has no static address any more. */
+/**
+ * The new META network document: the file's, or else the node's with the address and gateway updated. Undefined if the node no longer has a
+ * static address.
+ */
 async function movedText(
   from: string,
   { name, session, options }: OpenNode,

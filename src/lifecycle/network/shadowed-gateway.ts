@@ -13,7 +13,7 @@ import type { OpenNode } from '../core/step/change-node.ts';
 
 const DEFAULT_METRIC = 1024;
 
-/** The tried config with a better metric for each new gateway that such a route keeps out. Undefined when there is none. */
+/** Returns the tried config with a lower metric for each new gateway that a platform route blocks; undefined if none is blocked. */
 export async function withGatewaysPreferred(
   { session, options }: OpenNode,
   { active, persistent = active }: HeldConfigs,
@@ -28,7 +28,7 @@ export async function withGatewaysPreferred(
   return shadowed.length === 0 ? undefined : withBetterMetric(active.text, shadowed);
 }
 
-/** Links of both config formats list their routes under `routes`. Undefined when all of these routes have another metric already. */
+/** Edits the `routes` lists, which both config formats use. Returns undefined if no matching route has the default metric. */
 function withBetterMetric(config: string, gateways: readonly string[]): string | undefined {
   // This schema keeps every value as it is written.
   const documents = parseAllDocuments(config, { schema: 'failsafe' });

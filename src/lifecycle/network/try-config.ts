@@ -1,6 +1,6 @@
 /**
- * A config that may cut its node off goes in Talos' mode TRY: the node takes it back by itself unless it is sent again in time. Meanwhile no other
- * config may be sent, not even as a dry run: that would end the way back, and a second try would make the first one what is fallen back to.
+ * Verifies and keeps a config sent in Talos' try mode, which the node reverts unless it is sent again in time. No other config may be sent
+ * meanwhile, even as a dry run: that would cancel the rollback, and a second try would make the first its rollback target.
  */
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
@@ -18,7 +18,7 @@ import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 
-/** `nodeName`: that of its Node in Kubernetes; absent: it has none. */
+/** `nodeName` is the name of the Kubernetes Node. If it is undefined, the kubelet check is skipped. */
 export async function keepTriedConfig(
   name: string,
   context: StepContext,
@@ -44,7 +44,7 @@ interface Goal {
   readonly nodeName: string | undefined;
 }
 
-/** A firewall lets open connections go on: only a new one shows whether the node still takes any. */
+/** Opens a new connection, because a firewall change does not affect established ones. */
 async function openTrial(
   name: string,
   context: StepContext,
@@ -56,7 +56,7 @@ async function openTrial(
 
 const PAUSE_MS = 3_000;
 
-/** Follows a trial of `variant` to its end. The step cannot do that, since it takes a config that is not the file's for somebody else's. */
+/** Runs a complete trial of `variant`. The step's own loop cannot, since it treats any config but the file's as foreign. */
 async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
   const { clock, signal } = context;
   let [why, isSent] = [`${name} to answer by its new gateway`, false];
@@ -110,7 +110,7 @@ async function keepIfWorking(
     return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
   if (nodeName !== undefined && !(await hasReported(nodeName, held.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
-  // The tests take time: what the node has given up meanwhile must not come back.
+  // The node may have reverted during the tests. If so, do not reapply the config.
   if ((await readHeldConfigs(session, options))?.active.version !== held.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
@@ -118,7 +118,7 @@ async function keepIfWorking(
   return { kind: 'accepted' };
 }
 
-/** The address that was fixed and is now to come from DHCP, where it does not. With another one the node would have moved unasked. */
+/** Returns the formerly static address if DHCP has not assigned it. Keeping the config would then move the node without consent. */
 async function lostReservation(
   { name, session, options }: OpenNode,
   { persistent }: HeldConfigs,
@@ -130,7 +130,7 @@ async function lostReservation(
   return addresses.some((cidr) => cidr.startsWith(`${address.ip}/`)) ? undefined : address.ip;
 }
 
-/** Kubelets and this run keep their connections to the API server, so nothing else would notice that nobody gets a new one. */
+/** True if a firewall change blocks new connections to the API server. Kubelets and this run would not notice, since theirs stay open. */
 async function closesApiServer(
   name: string,
   { active, persistent }: HeldConfigs,

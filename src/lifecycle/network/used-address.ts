@@ -1,4 +1,4 @@
-/** A node that Kubernetes or etcd knows by another address than that of the file, such as the lease of a second network card. */
+/** Reports a node whose Kubernetes or etcd address differs from the file's, such as the DHCP lease of a second network card. */
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -8,7 +8,7 @@ import { ipOf } from '../../talos/effective/links.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { about } from '../core/step/node-finding.ts';
 
-/** Addresses that the file itself gives it are the matter of `ichor check`. */
+/** Ignores static addresses from the file, which `ichor check` covers. */
 export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
   const own = wantedIp(node);
   const present = (valueOf(facts.addresses) ?? []).map(ipOf);
@@ -18,7 +18,7 @@ export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }:
     used.filter((ip) => ip !== own && present.includes(ip));
   const byNode = others(valueOf(facts.kubernetesNode)?.internalIps.slice(0, 1) ?? []);
   const byEtcd = others(etcd?.kind === 'member' ? etcd.self.peerUrls.map(hostOfUrl) : []);
-  // It renders the node once more, which most nodes can do without.
+  // Call `configOf` only if needed, because it renders the node's config again.
   const config = byNode.length + byEtcd.length === 0 ? undefined : configOf(cluster, node);
   if (config === undefined) return [];
   const isUnwritten = (ip: string): boolean => !staticAddresses(config).includes(ip);

@@ -1,4 +1,4 @@
-/** Reboots, shuts down and switches machines. Other folders import only this entry. */
+/** Reboots and shuts down machines, and controls their power. Other folders import only this entry. */
 import type { StepDefinition } from '../core/step/step-kind.ts';
 import { restartNode, rollBack } from './steps/boot-again.ts';
 import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';

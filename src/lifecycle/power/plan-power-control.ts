@@ -1,4 +1,4 @@
-/** Plans what BMCs, plugs or a person do with a machine's power. The observation must have the node's fact `power`. */
+/** Plans power actions through a BMC, a smart plug or the user. The observation must include the node's `power` fact. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -97,7 +97,7 @@ export function planPowerCycle(
   if (choice !== undefined && (force || !isTarget(machine))) restarts();
   if (isTarget(machine)) refuseStoredName(seen);
   const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
-  // A node that hangs may not tell its boot id.
+  // A hung node may not report its boot id.
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? bootOf(draft, machine) : {};
   powerCycleStep.add(draft, {
     ...cutSketch(draft, machine),
@@ -126,7 +126,7 @@ function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): r
   return [];
 }
 
-/** Why the node's disk cannot be wiped from the network without hands; undefined when it can. */
+/** Why the node's disk cannot be wiped by an unattended network boot; undefined if it can. */
 export function whyNoNetworkWipe({ seen }: Binding, node: NodeSpec): string | undefined {
   const usable = methodsOf(seen).filter(({ failure }) => failure === undefined);
   if (!usable.some(({ can }) => can.includes('off'))) return 'no method under `power` can cut its power';
@@ -141,7 +141,7 @@ function whyNotServed({ identity: { macs, uuid, serial }, image }: NodeSpec): st
     : undefined;
 }
 
-/** For a node that does not answer. The steps end with the node in maintenance; its member of etcd and its Node stay for `apply` to replace. */
+/** Plans the wipe of an unreachable node, ending in maintenance mode. Its etcd member and Node remain for `apply` to replace. */
 export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http' = 'pxe'): void {
   const machine = switchable(draft, name);
   const { seen, node, registered } = machine;
@@ -195,7 +195,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   draft.findings.push(...stalePeerFindings(node, configOf(draft, name)));
 }
 
-/** Refuses a machine that may not be the node's. */
+/** Returns the node's machine and power methods. Throws if the methods may control a different machine. */
 function switchable({ inventory, input: { cluster, observation } }: Draft, name: string): Switchable {
   const binding = inventory.binding(name);
   const { seen } = binding;
@@ -220,7 +220,7 @@ function switchable({ inventory, input: { cluster, observation } }: Draft, name:
   return { ...binding, node, methods };
 }
 
-/** By the first method that can do the work and answers. A person is asked only where there is no such method at all. */
+/** Picks the first capable power method that answers. Falls back to asking the user only if no method is capable. */
 function argumentsOf(machine: Switchable, work: string, isAble: (method: MethodReport) => boolean): PowerArguments {
   const able = machine.methods.filter(isAble);
   const usable = able.find(({ failure }) => failure === undefined);
@@ -262,7 +262,7 @@ function cutSketch(draft: Draft, { node: { name }, seen }: Switchable) {
   } as const;
 }
 
-/** The runner guards a node that answers. One that does not may still vote and run pods, which only its consent or this check can cover. */
+/** The runner's guards cover reachable nodes. An unreachable node may still vote and run pods, so check quorum and ask for consent here. */
 function prepareCut(
   draft: Draft,
   machine: Switchable,

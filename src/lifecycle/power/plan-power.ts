@@ -1,4 +1,4 @@
-/** Plans reboots, rollbacks and shutdowns that a person asks for. None of them follows from the file. */
+/** Plans the reboots, rollbacks and shutdowns that a user requests, as opposed to changes from the file. */
 import { IchorError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -23,9 +23,9 @@ export function planBoot(draft: Draft, name: string, args: { readonly drain?: fa
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
 }
 
-/** `command`: by which cordons name a rollback. */
+/** `command` is the name under which a rollback records its cordon. */
 export function planRollback(draft: Draft, name: string, command: string): readonly Finding[] {
-  // It may have been done, and a second one would undo it.
+  // An interrupted rollback may have succeeded, and a second one would undo it.
   if (isHolderOf(command, draft.inventory.binding(name).registered?.cordonedBy)) return [];
   const target = draft.inventory.target(name);
   if (isContainer(target.spec))
@@ -43,7 +43,7 @@ export function planShutdown(draft: Draft, name: string, force: boolean): readon
   return findings;
 }
 
-/** Workers first, since their pods may still need the API and storage of others; then all control planes at once. Names do not matter here. */
+/** Stops workers first, since their pods may still need the API and storage, then all control planes at once. Name conflicts are ignored. */
 export function planShutdownAll(input: PlanInput): Plan {
   const draft = draftOf(input);
   const answering = draft.inventory.bindings
@@ -77,12 +77,15 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
     {
       ...byRule('stays-on'),
       message: `${[...names].join(', ')} ${plural(names.size, 'stays', 'stay')} on: the file does not describe the machine, or its Talos API does not answer`,
-      hint: 'Before you cut the power, press the power button of each. One whose machine you write into the file can be switched off by running this again.',
+      hint: 'Before you cut the power, press the power button of each. Or add the missing machines to the file, and run this again.',
     },
   ];
 }
 
-/** A boot may be what repairs a broken cluster. A worker gets the certificate of its API from a control plane at every boot (trustd). */
+/**
+ * Asks for consent if the API is down, since a reboot may be the repair. The risk is that a worker needs a control plane (trustd) to sign its
+ * API certificate at every boot.
+ */
 export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node: string): void {
   if (draft.input.observation.kubernetes.kind === 'read') return;
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
@@ -127,7 +130,7 @@ export function refuseStoredName({ node, facts }: NodeObservation): void {
 
 interface Shutdown {
   readonly force: boolean;
-  /** Nothing is left that could do without it. */
+  /** The whole cluster shuts down, so no availability check applies. */
   readonly isWhole?: boolean;
   readonly isLast?: true;
   readonly waitsFor?: readonly string[];
@@ -151,7 +154,7 @@ function addShutdown(
   });
 }
 
-/** The parts that come back by themselves after the whole cluster was switched off, and those that do not. */
+/** Explains how to restart the cluster after a full shutdown, and what recovers automatically. */
 export function returnText(cluster: Cluster): string {
   const planes = controlPlanes(cluster);
   const needed = Math.floor(planes.length / 2) + 1;
@@ -164,5 +167,5 @@ export function returnText(cluster: Cluster): string {
     planes.length === 1
       ? `Begin with ${planes[0]?.name ?? 'the control plane'}: etcd and Kubernetes come back with it.`
       : `Begin with the control planes: etcd and Kubernetes come back by themselves once ${needed} of ${planes.length} run.`;
-  return `${power} ${etcd} Then the workers and all pods do. \`ichor status --watch\` follows it.`;
+  return `${power} ${etcd} The workers and all pods follow. \`ichor status --watch\` follows it.`;
 }

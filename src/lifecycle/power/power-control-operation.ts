@@ -1,4 +1,4 @@
-/** `ichor power on|off|cycle|boot`: what a BMC, a plug or a person does with a machine. `power.ts` has what Talos itself does. */
+/** `ichor power on|off|cycle|boot`: power control through a BMC, a smart plug or the user. See `power-operation.ts` for actions through Talos. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
@@ -16,7 +16,7 @@ type Power = NodeFacts['power'] | undefined;
 
 interface OnNode {
   readonly node: string;
-  /** Without a drain, whatever the node is doing. */
+  /** Skips the drain and does not wait for the node to be idle. */
   readonly force?: boolean;
 }
 
@@ -33,7 +33,7 @@ export function powerOn({ node }: { readonly node: string }): Operation<Power> {
   };
 }
 
-/** `soft`: by the power button, which makes Talos shut down. */
+/** `soft` presses the power button, which makes Talos shut down. */
 export function powerOff({
   node,
   soft = false,
@@ -56,7 +56,7 @@ export function powerCycle({ node, force = false }: OnNode): Operation<Power> {
 
 export interface BootWork extends OnNode {
   readonly from?: BootSource;
-  /** Default for `cd`: the node's ISO at the Image Factory. */
+  /** The image to boot. For `cd` it defaults to the node's ISO at the Image Factory. */
   readonly url?: string | undefined;
   /** The boot wipes the system disk of a node that does not answer. */
   readonly wipe?: boolean;
@@ -102,7 +102,7 @@ function common(
     withoutLease: 'runs',
     runsWithoutSecrets: true,
     stoppedHint: RUN_AGAIN,
-    // The whole observation has asked only the devices of silent nodes.
+    // The full observation reads power devices only for unreachable nodes.
     async read({ observer }, { observation }, signal) {
       const known = nodeIn(observation, node)?.facts.power;
       if (known?.kind === 'read') return known;

@@ -1,4 +1,4 @@
-/** `apply` powers on a machine that it is about to install, and no other: one that has been a node may be off for a reason. */
+/** `apply` powers on only machines that it is about to install, since an existing node may be off on purpose. */
 import { shellWord } from '../../base/shell-word.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import { mayHideEtcd } from '../../observe/facts/node-state.ts';
@@ -12,12 +12,12 @@ import { offers, type Draft } from '../core/step/draft.ts';
 import { about } from '../core/step/node-finding.ts';
 import { planPowerCycle, planPowerOn } from './plan-power-control.ts';
 
-/** Before the nodes are searched for. Proxmox starts its own VMs. */
+/** Runs before the steps that find the nodes. Proxmox VMs are started separately. */
 export function planPowerForInstalls(draft: Draft): readonly Finding[] {
   return draft.input.cluster.nodes.flatMap((node) => planNode(draft, node) ?? []);
 }
 
-/** For a machine that has to answer before it can be wiped. A person is not asked. */
+/** Powers on a machine that must answer before it can be wiped, if that needs no manual action. */
 export function planStartIfOff(draft: Draft, node: NodeSpec): void {
   const { seen } = draft.inventory.binding(node.name);
   const starts = methodsOf(seen).some(({ can, failure }) => can.includes('on') && failure === undefined);
@@ -76,7 +76,7 @@ function start(draft: Draft, node: NodeSpec, mayInsert: boolean): void {
   return void planPowerCycle(draft, node.name, { choice, force: false, because });
 }
 
-/** Its secrets are being made, or every control plane shows that it has no etcd. A cluster that is only shut down shows neither. */
+/** True if the secrets are new or no control plane has etcd. Neither holds for a cluster that is merely shut down. */
 function isNewCluster({ input: { cluster, observation, hasNewSecrets } }: Draft): boolean {
   const isBlank = ({ name }: NodeSpec): boolean => {
     const seen = nodeIn(observation, name);

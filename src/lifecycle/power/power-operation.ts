@@ -1,4 +1,4 @@
-/** Reboots a node, boots its other system, or switches it or the whole cluster off. */
+/** Operations that reboot, roll back or shut down a node, or shut down the whole cluster. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
@@ -8,12 +8,12 @@ import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } fro
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { rollBack } from './steps/boot-again.ts';
 
-const GOES_ON = 'What a node has accepted goes on; `ichor status` shows its state.';
+const GOES_ON = 'A node finishes any request that it has accepted; `ichor status` shows its state.';
 
-/** For work that a second run finishes. */
+/** The hint for an interrupted command that a second run resumes. */
 export const RUN_AGAIN = `${GOES_ON} Run the same command again for the rest.`;
 
-/** For work that a second run would do again. */
+/** The hint for an interrupted command that a second run would repeat. */
 export function notAgain(work: string): string {
   return `${GOES_ON} If its ${work} has begun, the same command would make another one.`;
 }
@@ -41,7 +41,7 @@ export function rollback({ node }: { readonly node: string }): Operation {
   };
 }
 
-/** A second rollback goes forward again. */
+/** Reports the running version, because a second rollback would undo the first. */
 async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, node: string): Promise<Ending> {
   const seen = nodeIn(await observer.observe({ nodes: [node], facts: ['talos'], kubernetes: false }, signal), node);
   const runs = seen && valueOf(seen.facts.talos);
@@ -57,12 +57,12 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
     exit: 0,
     message: `${node} has booted its other system${runs === undefined ? '' : `, Talos ${runs}`}`,
     hint: isOther
-      ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Write what it is to run as \`talos:\` into the file.`
+      ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Set \`talos:\` in the file to the version that the node should run.`
       : '`ichor plan` shows whether its image is that of the file.',
   };
 }
 
-/** `force`: without a drain. */
+/** `force` skips the drain. */
 export function shutdown({ node, force = false }: { readonly node: string; readonly force?: boolean }): Operation {
   return {
     command: 'ichor shutdown',
@@ -86,7 +86,7 @@ export function shutdownAll(): Operation {
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)
         throw new IchorError('unreachable', 'no node answers with its config', {
-          hint: 'An earlier run may have switched them off. Else check the way to them: `ichor status`.',
+          hint: 'An earlier run may have switched them off. Otherwise check that they are reachable: `ichor status`.',
         });
       const on = findings.find(({ rule }) => rule === 'stays-on');
       if (on !== undefined)

@@ -1,4 +1,4 @@
-/** What the steps of power control share: the machine's devices, the comparison of its identity, and the request to a person. */
+/** Shared code of the power steps: access to a machine's power devices, identity checks, and manual instructions. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -18,8 +18,8 @@ export interface Switch extends MachinePower {
 }
 
 /**
- * A task that returns nothing was accepted. The control has read its orders back, so its errors are final: the engine must not take one for a
- * lost answer, and cut the power again.
+ * Runs a power task; one that returns nothing counts as accepted. Power control verifies its own commands, so its errors are made final.
+ * Otherwise the engine would assume a lost response and cut the power again.
  */
 export async function switchMachine(
   node: string,
@@ -56,7 +56,7 @@ const MENU_ENTRIES: Readonly<Record<BootSource, string>> = {
   bios: 'the firmware setup',
 };
 
-/** `work` absent: Ichor restarts it. Throws where the file wants nobody to be asked. */
+/** Builds the user's instruction. `work` is absent if Ichor restarts the machine itself. Throws if the file sets `manual: false`. */
 export function askPerson(spec: NodeSpec, work: ManualWork | undefined, from?: BootSource): ActionOutcome {
   const { name, power: { manual, offMs } = DEFAULT_POWER } = spec;
   if (manual === false) throw needsPerson(name, work, from);
@@ -94,10 +94,10 @@ function needsPerson(node: string, work: ManualWork | undefined, from?: BootSour
   );
 }
 
-/** A run that is stopped still takes its override back, and does not wait for ever. */
+/** The time limit for clearing a boot override, which happens even if the run is stopped. */
 const RELEASE_MS = 2 * 60_000;
 
-/** For `afterwards` of a step. */
+/** Clears the boot override. Used as a step's `afterwards` hook. */
 export async function releaseBoot({ node }: { readonly node: string }, tools: StepTools): Promise<readonly string[]> {
   const deadline = withDeadline(tools.clock, RELEASE_MS);
   const problems = (await tools.powerOf?.(specOf(tools, node)).nextBoot.release(deadline.signal)) ?? [];

@@ -1,4 +1,4 @@
-/** What `apply` will do once the machines are wiped, planned while they still have their data: an obstacle must refuse the wipe, not follow it. */
+/** Plans the post-wipe `apply` while the machines still have their data, so that any obstacle prevents the wipe. */
 import { IchorError } from '../../base/errors.ts';
 import { declaredVolumes } from '../../images/disks/volume-documents.ts';
 import {
@@ -33,7 +33,7 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
   return only === undefined ? plan : partForNodes(plan, new Set([only]));
 }
 
-/** Adds the step that announces the new cluster or node, and the consents that it will need. Throws for what would stop it. */
+/** Adds the step that announces the new cluster or node, and the consents that it will need. Throws if the build would fail. */
 export function announceBuild(draft: Draft, only: string | undefined): void {
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
@@ -64,7 +64,10 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
   });
 }
 
-/** The volumes that outlive the wipe, and are locked or differ from the file. A node in maintenance does not list them, so no later plan can tell in time. */
+/**
+ * Finds surviving volumes that are locked or differ from the file. This must happen now, since a node in maintenance mode does not list its
+ * volumes.
+ */
 function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Finding, 'message' | 'hint'>[] {
   const isOwn = (step: Step): boolean => step.node === node.name;
   const reset = resetNode.among(steps).find(isOwn)?.args;
@@ -101,7 +104,7 @@ function afterWipes(
   return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED) };
 }
 
-/** Where its hardware changes too, or it does not answer, it is planned like a VM that is still to be created. */
+/** Predicts a VM's state after its disk is replaced. If it is unreachable or its hardware also changes, it is treated as not yet created. */
 function withNewDisk(
   node: NodeSpec,
   seen: NodeObservation,

@@ -1,6 +1,6 @@
 /**
- * `ichor rebuild`: wipes the machines, and then is `apply`. No machine gets a config before all are wiped, and each gets it with a mark. So a
- * node with a mark tells every later run, on any computer, that the wipes are over.
+ * `ichor rebuild` wipes the machines and then runs `apply`. Configs are sent only after all wipes and carry a mark, so any later run, on any
+ * computer, can see that the wipes are done.
  */
 import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -30,9 +30,9 @@ import { announceBuild, planAfterWipes } from './after-wipes.ts';
 import { readNotReinstalled } from './read-not-reinstalled.ts';
 
 export interface RebuildWork {
-  /** Metal loses its whole system disk, and installs from its boot medium. */
+  /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
   readonly wipeDisk?: boolean;
-  /** Wipes also what an unfinished rebuild has made. */
+  /** Also wipes the nodes that an unfinished rebuild has already installed. */
   readonly again?: boolean;
 }
 
@@ -40,11 +40,11 @@ export interface Facts extends Readonly<Memory> {
   readonly outliving: readonly Finding[];
 }
 
-/** What a run knows of its own earlier rounds. */
+/** State carried between the rounds of a run. */
 interface Memory {
   /** The wipes are over. */
   isBuilding: boolean;
-  /** An earlier run has made them. */
+  /** An earlier run did the wipes. */
   isResumed: boolean;
   hasSavedSecrets: boolean;
 }
@@ -144,7 +144,7 @@ async function wasBegun({ notes }: RunParts, { observation }: PlanInput, node: s
   return isMarked || wasEnding(notes, node);
 }
 
-/** Machines that are given up are not waited for. */
+/** Excludes unreachable machines that the user chose to forget. Undefined means all nodes. */
 function nodesToBuild(
   { cluster, observation, confirmed }: PlanInput,
   node: string | undefined,

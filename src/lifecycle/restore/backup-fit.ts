@@ -1,6 +1,6 @@
 /**
- * Whether a cluster can run on the data of a backup. Talos and Kubernetes check none of this: etcd or the API server would fail after the
- * wipe, or read no Secret.
+ * Checks that a cluster can run on a backup's data. Talos and Kubernetes do not, so etcd or the API server would fail after the wipe, or
+ * Secrets would be unreadable.
  */
 import type { SnapshotContents } from '../../backup/contents.ts';
 import { fitOfKeys } from '../../backup/stored-secret.ts';
@@ -27,7 +27,7 @@ export interface BackupFacts {
   readonly contents: SnapshotContents;
 }
 
-/** Throws where it cannot; returns the warnings. */
+/** Throws if the backup is incompatible; otherwise returns any warnings. */
 export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPlaneSetup[]): readonly Finding[] {
   if (backup.contents.alarms.includes('CORRUPT'))
     throw refusal(`${backup.path} was taken while etcd had the alarm CORRUPT`, 'Restore a backup from before that.');
@@ -39,7 +39,7 @@ export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPla
   return planes.flatMap((plane) => checkKubernetes(backup, plane)).slice(0, 1);
 }
 
-/** The Kubernetes CA or a Secrets key shows whose data it is: either may have been rotated since. */
+/** A match of either the Kubernetes CA or a Secrets key proves ownership, since the other may have been rotated. */
 function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup, values: readonly unknown[]): void {
   const { kubernetesCa, secretKeys } = contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
@@ -52,7 +52,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   if (!hasCa && !fits.some(({ fit }) => fit === 'decrypts'))
     throw refusal(
       `${path} is not a backup of this cluster: ${node} has neither its Kubernetes CA nor the key of its Secrets`,
-      `It is of another cluster, or both were replaced since. ${ownBundle}`,
+      `The backup is from another cluster, or both secrets were replaced since. ${ownBundle}`,
     );
   const lost = fits.find(({ fit }) => fit === 'missing' || fit === 'differs');
   if (lost === undefined) return;
@@ -62,7 +62,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   );
 }
 
-/** Values that are a certificate, in PEM or its base64, without white space. */
+/** Collects all PEM or base64-encoded PEM certificates, with whitespace removed. */
 function certificatesIn(value: unknown): readonly string[] {
   if (typeof value === 'object' && value !== null) return Object.values(value).flatMap(certificatesIn);
   if (typeof value !== 'string') return [];
@@ -77,7 +77,7 @@ function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, va
   if (runs === undefined || contents.etcd === undefined || ahead === 0 || ahead === 1) return;
   throw refusal(
     `${path} holds data of etcd ${minorOf(contents.etcd)}, and etcd ${minorOf(runs)} on ${plane.node} (Talos ${plane.talos}) cannot start on it`,
-    'Restore it on the Talos version of its time, which `ichor backup verify` shows.',
+    'Restore it on the Talos version that it was taken with, which `ichor backup verify` shows.',
   );
 }
 
@@ -94,7 +94,7 @@ function checkKubernetes({ path, contents }: BackupFacts, { node, config }: Cont
   );
 }
 
-/** 0 where either is not known. */
+/** Returns 0 if either version is unknown. */
 function minorsAhead(runs: string | undefined, stored: string | undefined): number {
   const [own, other] = [runs, stored].map((version) => tryParseVersion(version ?? ''));
   return own === undefined || other === undefined ? 0 : own.minor - other.minor;

@@ -1,6 +1,6 @@
 /**
- * Brings the cluster to the data of a backup from any state: running, without a majority, or blank. etcd is emptied on all control planes, one
- * starts with the backup, the others join, and the workers reboot.
+ * Restores a backup to a cluster that is running, without quorum, or blank. etcd is emptied on all control planes, one starts from the backup,
+ * the others join, and the workers reboot.
  */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -26,16 +26,16 @@ import {
 
 export interface Restoring {
   readonly path: string;
-  /** Undefined where the file does not exist yet. */
+  /** Undefined if the file does not exist yet. */
   readonly revision: number | undefined;
   /** `from 2026-03-04 05:06 UTC` */
   readonly from: string;
   readonly hasAlarm: boolean;
-  /** Ids of the bootstrap tokens in it that the cluster has given up since. */
+  /** The ids of bootstrap tokens in the backup that have since been rotated out. */
   readonly oldTokens: readonly string[];
   /** Checks the backup against the control planes that will run on it. Throws if it does not fit. */
   readonly check: (planes: readonly string[]) => readonly Finding[];
-  /** `ichor recover`: the run takes along only the nodes that can come back without a further consent or repair. */
+  /** True for `ichor recover`, which includes only nodes that need no further consent or repair. */
   readonly isRecovery: boolean;
 }
 
@@ -47,7 +47,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
   // A recovery asks for `forget:NODE` instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
   const isLiving = draft.inventory.etcd.lives !== undefined;
-  // A new machine would join an etcd that still lives.
+  // Install no blank machine while the old etcd is alive, since the machine would join it.
   const empty = isLiving ? [] : all.filter(({ seen }) => isBlank(seen));
   const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
   const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
@@ -55,7 +55,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
     throw new IchorError('unreachable', 'no control plane answers', {
       hint: 'Nothing was changed. `ichor discover` lists the machines that answer; write new MACs or addresses into the file.',
     });
-  // An install may need consents, so a recovery installs no more than the control plane that it cannot do without.
+  // An install may need consents, so a recovery installs at most the one control plane that it needs.
   const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
   const gone = planes
     .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!isIn(blank, one) || mayHideEtcd(one.seen)))
@@ -72,7 +72,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
     snapshot: backup.path,
     revision: backup.revision,
     because: `you restore the data ${backup.from}`,
-    // A new control plane is seen without etcd data, and one that stays up has rebooted, before anything starts.
+    // Start etcd only after new control planes are configured and unwiped ones have rebooted.
     after: joining
       .flatMap((one) => [`wait-configured/${nameOf(one)}`])
       .concat(running.map((one) => `reboot-watchers/${nameOf(one)}`)),
@@ -112,7 +112,7 @@ function isIn(machines: readonly ObservedNode[], { node }: ObservedNode): boolea
   return machines.some((other) => other.node === node);
 }
 
-/** In maintenance mode, or a VM that does not exist. */
+/** True for a machine in maintenance mode or a VM that does not exist. */
 function isBlank({ reached, facts }: NodeObservation): boolean {
   const machine = valueOf(facts.virtualMachine);
   return (
@@ -120,7 +120,7 @@ function isBlank({ reached, facts }: NodeObservation): boolean {
   );
 }
 
-/** The restored member would be joined by, or stand beside, an etcd that this plan does not empty. */
+/** Refuses if an etcd member survives this plan, since it would join the restored member or form a second cluster. */
 function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]): void {
   const { etcd, unlisted } = inventory;
   const stranger = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
@@ -155,7 +155,7 @@ function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string
   for (const { name, member } of unlisted) if (member !== undefined) askToForget(draft, name, `member/${name}`);
 }
 
-/** While all members are healthy, all but the last can leave. The last, and any member of a sick etcd, can only be wiped. */
+/** In a healthy etcd, all members but the last leave gracefully. The last member, or every member of an unhealthy etcd, must be wiped. */
 function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], first: ObservedNode): void {
   const members = running.filter(({ seen }) => hasEtcd(seen));
   const canLeave =
@@ -176,12 +176,12 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
   }
   const wiped = members.filter((one) => !isIn(leaving, one));
   for (const { node, seen } of wiped) addReset(draft, node, seen, left);
-  // Only when the old etcd is gone: after its reboot a node joins any member that still runs.
+  // Reboot only after the old etcd is gone, because a rebooted node joins any member that still runs.
   const resets = wiped.map((one) => `reset-etcd/${nameOf(one)}`);
   for (const one of running) if (!isIn(wiped, one)) addReboot(draft, one.node, resets);
 }
 
-/** What the backup brings back and the cluster cannot keep. */
+/** Adds steps that remove stale state restored with the backup: the NOSPACE alarm and old bootstrap tokens. */
 function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: NodeSpec): void {
   const restored = [`recover-etcd/${first.name}`];
   if (hasAlarm)
@@ -210,7 +210,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: Nod
     });
 }
 
-/** As many at a time as `limits.maxUnavailable` allows. */
+/** Reboots up to `limits.maxUnavailable` workers at a time. */
 function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
   for (const [index, { node }] of workers.entries()) {
     const earlier = workers[index - draft.input.cluster.limits.maxUnavailable];
@@ -244,7 +244,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
   nodeRejoined.add(draft, {
     node: name,
     args: { cni: draft.input.cluster.network.cni.kind, role },
-    because: 'its Node is that of the backup',
+    because: 'its Node was restored from the backup',
     waitsFor: planned(draft, [
       'kubernetes-api',
       ...['wait-configured', 'join-etcd', 'reboot-watchers'].map((kind) => `${kind}/${name}`),

@@ -38,7 +38,7 @@ export async function readRecoverySource(
   });
 }
 
-/** Says where the data comes from. */
+/** Describes the source of the recovered data, for the note below the plan. */
 export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, observation: Observation): string {
   const survivors = survivorsIn(observation);
   const present = `The ${survivors.length === 1 ? '' : 'newest '}database of ${survivors.join(', ')}`;

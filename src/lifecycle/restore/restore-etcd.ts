@@ -12,7 +12,7 @@ export interface ObservedNode {
   readonly seen: NodeObservation;
 }
 
-/** Also those that the file calls workers and that have etcd data. */
+/** The control planes, plus any worker in the file that has etcd data. */
 export function controlPlanesOf({ input, inventory }: Draft): readonly ObservedNode[] {
   return input.cluster.nodes.flatMap((node) => {
     const isPlane =
@@ -21,10 +21,10 @@ export function controlPlanesOf({ input, inventory }: Draft): readonly ObservedN
   });
 }
 
-/** Two that come back later with the old data would be a majority of their own. */
+/** Asks for consent to abandon a control plane, because two that later return with the old data would form their own quorum. */
 export function askToForget(draft: Draft, node: string, subject: string = node): void {
   const loss = `Ichor cannot tell whether ${node} still has the old etcd: it must never start with its old disk again`;
-  const hint = 'Bring the control planes back that are not gone for good, since etcd may then recover by itself.';
+  const hint = 'Bring back every control plane that still exists, since etcd may then recover by itself.';
   asks(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
 }
 
@@ -51,12 +51,12 @@ export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, af
 interface Recovery {
   readonly first: NodeSpec;
   readonly planes: readonly string[];
-  /** Those that are given up. */
+  /** The control planes that the user has declared lost. */
   readonly gone: readonly string[];
   readonly snapshot: string;
   readonly revision: number | undefined;
   readonly because: string;
-  /** Further steps that it waits for, as far as they are planned. */
+  /** The ids of additional dependencies. Ids that are not in the plan are ignored. */
   readonly after: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Restores a backup. Nothing is wiped before the file is verified, is found to fit the control planes, and the present data is saved. A run
- * that was killed is finished by the same command, which begins the restore anew.
+ * Restores a backup. Before any wipe, the file is verified and checked for compatibility, and the current data is saved. Rerunning an
+ * interrupted restore starts it from the beginning.
  */
 import {
   requireWhole,
@@ -107,10 +107,10 @@ function planWith(
   });
 }
 
-/** A step that asks for a new plan is left to `apply`: a restore would begin anew. */
-/** A restored Node is Ready by the backup's word, before its kubelet has started any pod. */
+/** How long to wait for pods. A restored Node has the backup's Ready status before its kubelet has started any. */
 const PODS_PATIENCE_MS = 2 * 60_000;
 
+/** Replanned steps are left to `apply`, since another round would restart the restore. */
 async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
   const message = `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
@@ -122,11 +122,12 @@ async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promi
     };
   // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
   progress.conditions = await parts.verify(PODS_PATIENCE_MS, signal);
-  const hint = 'Keep the backup until your workloads run. `ichor apply` brings back what the file has gained since.';
+  const hint =
+    'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
   return { exit: 0, message, hint, next: 'ichor apply' };
 }
 
-/** A control plane keeps its config and its Talos through a restore. A blank one gets those of the file. */
+/** Reads the config and Talos version that each control plane keeps through the restore. A blank machine uses the file's. */
 async function readControlPlanes(
   { tools: { reach } }: RunParts,
   { cluster, observation, rendered }: PlanInput,

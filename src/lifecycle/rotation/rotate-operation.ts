@@ -12,7 +12,7 @@ import { finishSecrets } from './steps/rotation-tasks.ts';
 
 export interface RotateOptions {
   readonly secret: SecretName | 'all';
-  /** With `secrets-key`: removes the retired keys that no backup needs, and makes no new one. */
+  /** With `secrets-key`, removes the retired keys that no backup needs instead of creating a new key. */
   readonly dropsOld?: boolean;
 }
 
@@ -25,7 +25,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     goal: dropsOld ? 'drop the old Secrets keys' : `rotate ${what}`,
     rotates: { secret, dropsOld },
     sends: 'none',
-    // Halfway through the etcd CA there is no API.
+    // The Kubernetes API is down in the middle of an etcd CA rotation.
     withoutLease: 'runs',
     idle: 'the bundle has no old Secrets key',
     stoppedHint:
@@ -99,7 +99,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
     .filter(({ id }) => ids.includes(id))
     .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
   const isDrop = changes.some(({ id, name }) => id !== name);
-  // An interrupted run may have finished these, and said nothing.
+  // With `all`, always suggest both commands: an interrupted run may have rotated these CAs without printing them.
   const configs = [
     ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
     ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),

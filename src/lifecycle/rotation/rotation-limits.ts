@@ -1,4 +1,4 @@
-/** What a rotation cannot do in this cluster, and what it interrupts. */
+/** Determines which secrets cannot be rotated in this cluster, and which outages a rotation causes. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -53,8 +53,8 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
 }
 
 /**
- * A rotation drops the stray CAs of its own secrets, and the plan names them. A stray CA of another secret keeps it from beginning: somebody
- * else's rotation may be under way, and neither bundle would be complete afterwards.
+ * Reports the stray CAs that this rotation drops. A stray CA of another secret blocks a new rotation, since someone else's may be in progress
+ * and neither bundle would end up complete.
  */
 export function planStrayCas({ input, findings }: Draft, changes: readonly SecretChange[], isBeginning: boolean): void {
   for (const { secret, finding } of strayCas(input.observation)) {
@@ -134,7 +134,7 @@ export function obstacleOf(change: SecretChange, nodes: readonly Binding[], rota
   return undefined;
 }
 
-/** What the user must accept; undefined when nothing is interrupted. */
+/** Describes the outage that needs consent; undefined if there is none. */
 export function interruptionOf(change: SecretChange, nodes: readonly Binding[]): string | undefined {
   const hasOverlap = overlaps({ nodes }, change);
   const pause =

@@ -1,6 +1,6 @@
 /**
- * The steps of a rotation, from what the nodes report. Every node ends a phase before any node begins the next, so any two nodes are at
- * most one stage apart and trust each other. A step that a node has behind it is left out, which is all that resuming takes.
+ * Plans a rotation from the stages that the nodes report. All nodes finish a phase before any begins the next, so they are at most one stage
+ * apart and trust each other. Resuming simply omits the completed steps.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
@@ -42,7 +42,7 @@ const BECAUSE = 'you ask for the rotation';
 const PHASES = ['accept', 'swap', 'drop'] as const;
 type Phase = (typeof PHASES)[number];
 
-/** These restart the control plane, so they share their phases: three restarts for all five. */
+/** Secrets whose rotation restarts the control plane. They share their phases, so all five need only three restarts. */
 const OF_KUBERNETES = new Set([
   'bootstrap-token',
   'aggregator-ca',
@@ -73,7 +73,7 @@ export function planRotation(plan: Rotating, changes: readonly SecretChange[], i
     if (tried.length > 0) addTask(plan, tryOldSecrets, tried);
     addTask(plan, finishSecrets, group);
   }
-  // No earlier backup has a bundle with the new secrets. Dropping a retired key adds none.
+  // Take a final backup, since no earlier one has the new secrets. That is unnecessary if only retired keys are dropped.
   if (changes.some(({ id, name }) => id === name)) addBackup(plan, true);
 }
 
@@ -100,7 +100,7 @@ export function rebootsForToken(node: Binding): boolean {
 }
 
 function stageAfter(plan: Rotating, change: SecretChange, phase: Phase): Stage {
-  // The token goes before the Kubernetes CA is swapped: the old one would still get certificates of the new CA.
+  // Replace the token before swapping the Kubernetes CA, or the old token could obtain certificates from the new CA.
   if (change.name === 'bootstrap-token') return 'new';
   if (change.name === 'secrets-key' && change.id !== change.name) return phase === 'drop' ? 'new' : 'old';
   if (!overlaps(plan, change)) return phase === 'accept' ? 'old' : 'new';
@@ -135,7 +135,7 @@ function planPhases(plan: Rotating, group: readonly SecretChange[]): void {
   addTask(plan, dropExtensionTrust, having('kubernetes-ca', 'aggregator-ca'));
 }
 
-/** Everything that was made with an old secret is made again while the old one is still accepted. */
+/** Reissues everything signed or encrypted with an old secret while that secret is still accepted. */
 function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
   const signing = group.filter(({ id }) => id === 'service-account-key');
   addTask(
@@ -144,7 +144,7 @@ function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
     group.filter(({ id }) => id === 'secrets-key'),
     ESTIMATES_MS.restart,
   );
-  // With the Kubernetes CA every kubelet has restarted after the swap, but that of a control plane maybe before its API server.
+  // A Kubernetes CA swap has already restarted every kubelet, but a control plane's kubelet may have restarted before its API server.
   const restarted = group.some(({ id }) => id === 'kubernetes-ca')
     ? [planesOf(plan)]
     : [planesOf(plan), workersOf(plan)];
@@ -170,8 +170,8 @@ function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
 }
 
 /**
- * trustd knows one token, and a worker with another one loses its Talos API at its next boot. So every node first stages the new token,
- * workers before control planes: whenever a node reboots from then on, it ends up with the token that the control planes will have.
+ * trustd accepts only one token, and a worker with a different one loses its Talos API at its next boot. So all nodes first stage the new
+ * token, workers before control planes, which makes any later reboot safe.
  */
 function planTrustdToken(plan: Rotating, group: readonly SecretChange[]): void {
   const moves = group.map((change) => ({ change, stage: 'new' as const }));
@@ -222,7 +222,7 @@ function planUncordons(plan: Rotating, nodes: readonly Binding[]): void {
   );
 }
 
-/** Never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA of its start. */
+/** The etcd CA is never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA that it started with. */
 function planEtcdCa(plan: Rotating, group: readonly SecretChange[]): void {
   const planes = planesOf(plan);
   if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
@@ -299,7 +299,7 @@ function wordsOf(moves: readonly Move[], item: string): string {
   return moves.some(({ stage }) => stage === 'accepted') ? `accept the new ${what}` : `use the new ${what}`;
 }
 
-/** Control planes one after another. Workers side by side, as far as the engine's limit allows. */
+/** Adds a step per node: sequential for control planes, and parallel for workers up to the engine's limit. */
 function addOnEach(plan: Rotating, nodes: readonly Binding[], add: (node: Binding, waitsFor: Texts) => void): void {
   const from = plan.draft.steps.length;
   for (const node of nodes) {
@@ -327,7 +327,7 @@ function addBackup(plan: Rotating, isFinal = false): void {
   waitForAdded(plan, draft.steps.length - 1);
 }
 
-/** Adds no step for an empty list of secrets, except that storing it ends a rotation whose remaining secrets are all left out. */
+/** Skips a task without secrets, except `storeSecrets`: storing an empty list ends a rotation whose remaining secrets were all skipped. */
 function addTask(plan: Rotating, kind: StepKind<TaskStep>, changes: readonly SecretChange[], estimateMs = 1_000): void {
   const { draft } = plan;
   if (changes.length === 0 && kind !== storeSecrets) return;

@@ -1,6 +1,6 @@
 /**
- * Shows that a rotated secret no longer opens the cluster: each server gets the same request twice, with a credential of the new secret and
- * with one of the old. A refusal counts only where the new one is accepted before and after it.
+ * Verifies that a rotated secret is rejected, by sending each server the same request with the old and the new credential. A rejection counts
+ * only if the new credential works both before and after it.
  */
 import { sign } from 'node:crypto';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -27,7 +27,7 @@ type Try = (host: string, secret: SecretValue, context: StepContext, change: Sec
 
 export interface Trials {
   readonly isOfWorkers?: true;
-  /** The request may be impossible from here in a healthy cluster: a firewall, or token audiences that the file has changed. */
+  /** The test may fail even in a healthy cluster, because of a firewall or custom token audiences. */
   readonly mayBeImpossible?: true;
   readonly run: Try;
 }
@@ -62,12 +62,12 @@ function pairOf({ crt = '', key }: SecretValue): PemPair {
   return decodePair({ crt, key });
 }
 
-/** Valid for clocks that are some minutes apart. */
+/** Options for a short-lived credential, backdated to tolerate a few minutes of clock skew. */
 function briefly({ now, random }: Rotation) {
   return { now: new Date(now().getTime() - 600_000), random, ttlMs: 24 * 3_600_000 };
 }
 
-/** Trusts only the new CA, so it also shows that the node serves a certificate of that one. */
+/** Trusts only the new CA, which also proves that the new CA signed the node's certificate. */
 async function tryTalos(
   host: string,
   secret: SecretValue,

@@ -1,4 +1,4 @@
-/** What would keep etcd from starting in another version. */
+/** Finds settings that would keep etcd from starting after a version change. */
 import { etcdProblems, etcdVersion, type EtcdSettings } from '../../catalog/etcd-arguments.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
@@ -16,7 +16,7 @@ import { about } from '../core/step/node-finding.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 
-/** A node boots the new Talos with the config that it has, whatever the file says by now. */
+/** Checks the running config as well as the file's, since the node boots the new Talos with the config that it has. */
 export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: string): readonly CatalogFinding[] {
   const { node, facts } = observed;
   const [running, runs] = [valueOf(facts.configKinds)?.etcd, valueOf(facts.talos)];
@@ -32,7 +32,7 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
     ],
     image: changed('image') ? wanted.image : running.image,
   };
-  // What the node starts with today is no reason against an upgrade.
+  // Ignore problems that also apply to the current version, since etcd starts despite them.
   const known = new Set(etcdProblems(running, runs).map(({ text }) => text));
   const problemsOf = (settings: EtcdSettings): readonly string[] =>
     etcdProblems(settings, talos).flatMap(({ text, isCertain }) => (isCertain && !known.has(text) ? text : []));
@@ -42,7 +42,7 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   const hint =
     afterwards.length === 0
       ? `${confirmText([`reboot:${node}`])} changes its config with the same reboot.`
-      : 'Correct that first, with `talos:` as it is now. What the file never had goes with `ichor apply --prune`.';
+      : 'Correct that setting before you change `talos:`. If it was never in the file, `ichor apply --prune` removes it.';
   return (isChanged ? afterwards : now).map((text) => ({
     severity: 'error',
     rule: ETCD_OBSTACLE,
@@ -51,12 +51,12 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   }));
 }
 
-/** An etcd cluster takes no member of a minor before that of its oldest one. */
+/** etcd rejects a new member whose minor version is older than that of every existing member. */
 export function olderMemberFindings(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const planes = controlPlanes(cluster).map((node) => ({ node, seen: nodeIn(observation, node.name) }));
   const running = planes.flatMap(({ seen }) => {
-    // One that does not answer may be the oldest.
+    // Skip only blank machines: an unreachable control plane may be the oldest member.
     if (seen?.reached.kind === 'maintenance') return [];
     const talos = seen && isVoter(seen) ? valueOf(seen.facts.talos) : undefined;
     return [seen && talos && etcdVersion(talos, valueOf(seen.facts.configKinds)?.etcd?.image)];

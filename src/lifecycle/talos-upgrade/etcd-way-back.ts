@@ -1,6 +1,6 @@
 /**
- * Talos 1.14 brings etcd 3.7. Once all control planes run it, the data is of that version, and an etcd of 3.6 does not start with it any more (etcd
- * server/etcdserver/version/downgrade.go): a rollback or a fallback to 1.13 then ends there. Said before the last one goes.
+ * Warns before the last control plane is upgraded to Talos 1.14, which has etcd 3.7. The data then moves to 3.7 and etcd 3.6 cannot start on
+ * it (etcd server/etcdserver/version/downgrade.go), so a rollback or fallback to Talos 1.13 fails.
  */
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -16,7 +16,7 @@ import { upgrade } from './steps/upgrade.ts';
 
 const NEWER = '1.14';
 
-/** `lastTalos`: where later stages of the same run bring the nodes. */
+/** `lastTalos` holds each node's version after the run's final stage. */
 export function etcdWayBack(
   { input: { cluster, observation, rendered }, steps }: Draft,
   lastTalos: ReadonlyMap<string, string> = new Map(),
@@ -43,7 +43,7 @@ export function etcdWayBack(
   ];
 }
 
-/** The cluster has the version of its oldest member. */
+/** True if the config pins an etcd older than 3.7. One such member holds the whole cluster at its version. */
 function keepsOlderEtcd(config: string): boolean {
   const version = etcdVersion(NEWER, etcdOf(documentsOf(configValues(config) ?? [])).image);
   return version !== undefined && !isAtLeastMinor(version, '3.7');

@@ -1,4 +1,4 @@
-/** Decides about a node that runs the wanted version and extensions, and may have got them from another installer than the file names. */
+/** Handles a node that runs the desired version and extensions but may have been installed from a different installer image. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { otherInstaller, type WantedImage } from '../../images/drift.ts';
 import { installerState } from '../../observe/facts/installer.ts';
@@ -10,7 +10,7 @@ import { asks, offers, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
 
-/** An installer that only may differ reboots no node without a consent of its own, which no script for an earlier release can have given. */
+/** If the installer is not known to differ, the reboot needs a dedicated consent, which scripts for earlier releases cannot have given. */
 export function planInstaller(
   draft: Draft,
   spec: NodeSpec,

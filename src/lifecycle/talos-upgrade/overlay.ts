@@ -1,4 +1,4 @@
-/** A board depends on the boot files and kernel arguments of its overlay, so losing it must not hide behind a new schematic id. */
+/** Warns if an upgrade changes a board's overlay, whose boot files and kernel arguments it needs. A new schematic id alone would hide that. */
 import type { WantedImage } from '../../images/drift.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -9,7 +9,7 @@ import { about } from '../core/step/node-finding.ts';
 
 export function overlayFindings(node: NodeSpec, { facts }: NodeObservation, wanted: WantedImage): readonly Finding[] {
   const [running, next] = [valueOf(facts.kernelArgs)?.overlay, overlayOf(node)?.name];
-  // The content of an image that the file only names is unknown.
+  // Skip pinned images, whose content is unknown.
   if (running === undefined || running === next || wanted.contentId === undefined) return [];
   return [
     about(node, {

@@ -73,13 +73,13 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       findings.push(...bootServerFindings(node, wanted));
     } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
   }
-  // Their configs are rendered for a Talos that they will not run.
+  // Bar these nodes from all steps, since their configs are rendered for a Talos version that they will not run.
   for (const name of barredNodes(findings.filter(({ rule }) => rule === 'talos-downgrade' || rule === ETCD_OBSTACLE)))
     draft.barred.add(name);
   return [...findings, ...onlyVoterFindings(draft)];
 }
 
-/** A first boot that fails ends on the older version anyway. Whether a downgrade is left to do, the next round sees. */
+/** True if a failed first boot may still revert the node to its older version. The next round then decides whether a downgrade is needed. */
 function mayGoBackByItself(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): boolean {
   return wasPlanned(draft, `keep-upgrade/${node}`) && compareVersions(talos, valueOf(facts.talos) ?? talos) < 0;
 }
@@ -107,14 +107,14 @@ function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObserv
   });
 }
 
-/** Only the factory's images name their schematic in maintenance. Any other is compared once it has its config. */
+/** Only Image Factory images report their schematic in maintenance mode. Other images are compared once the node is configured. */
 function installedDrift(observed: NodeObservation, wanted: WantedImage): ImageDrift | undefined {
   if (!isFactoryImage(wanted) || valueOf(observed.facts.schematic) === undefined) return undefined;
   const found = nodeImageDrift({ ...observed, reached: { kind: 'secure', address: '' } }, wanted);
   return found.kind === 'differs' ? found.drift : undefined;
 }
 
-/** What its disk has and what it starts are two images, which only its boot server keeps equal. */
+/** A node that always boots from the network runs the upgraded image only if its boot server serves it. */
 function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Finding[] {
   if (node.boot.persistent !== true) return [];
   return [
@@ -153,7 +153,7 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void
       'it can pull the installer in its present state',
     ],
     facts: factDigests(draft, observed, ['talos', 'schematic', 'extensions']),
-    // Only steps that bring up the node itself, and upgrades that may still fail: the cluster is known to be up.
+    // The cluster is known to be up, so wait only for this node's earlier steps and for unfinished upgrades.
     waitsFor: draft.steps
       .filter((step) => step.node === node.name || step.kind === 'keep-upgrade')
       .map((step) => step.id),
@@ -166,7 +166,7 @@ function upgradeArgs(
   draft: Draft,
   { node, observed, wanted, drift }: Omit<Due, 'drift'> & { readonly drift: ImageChanges },
 ): UpgradeStep['args'] {
-  // One reboot is enough for both.
+  // Config changes that need a reboot share the upgrade's reboot.
   const due = changesWithReboot(observed);
   const changes = due.length > 0 && offersReboot(draft, node.name, due) ? due : [];
   return {
@@ -193,7 +193,7 @@ function upgradeArgs(
   };
 }
 
-/** Documents for which a service of the new image waits, and that the running Talos does not know. */
+/** The config documents that the new image's services need but the running Talos does not know. */
 function filesAfterBoot(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): { afterBoot?: Texts } {
   const namesFor = (version: string): Texts => neededFiles(configOf(draft, node), version).map(documentName);
   const known = namesFor(valueOf(facts.talos) ?? talos);
@@ -201,7 +201,7 @@ function filesAfterBoot(draft: Draft, { node, facts }: NodeObservation, { talos 
   return afterBoot.length === 0 ? {} : { afterBoot };
 }
 
-/** An earlier run has brought another control plane to the version that this one is to get. */
+/** True if an earlier run already upgraded another control plane to this version. */
 function isResumed({ input: { cluster, observation } }: Draft, node: NodeSpec, { talos }: WantedImage): boolean {
   const runsIt = ({ name }: NodeSpec): boolean => {
     const seen = nodeIn(observation, name);
@@ -210,7 +210,7 @@ function isResumed({ input: { cluster, observation } }: Draft, node: NodeSpec, {
   return node.role === 'controlplane' && !runsIt(node) && controlPlanes(cluster).some(runsIt);
 }
 
-/** Reasons against an upgrade from the running to the wanted version, for any state of the cluster. */
+/** Version incompatibilities that forbid the upgrade, whatever the cluster's health. */
 function refusalsOf(draft: Draft, observed: NodeObservation, wanted: WantedImage): readonly CatalogFinding[] {
   const running = valueOf(observed.facts.talos);
   const kubernetes = draft.input.observation.kubernetes;
@@ -234,7 +234,7 @@ function refusalText(refusals: readonly CatalogFinding[]): string {
   return refusals.map(({ message, hint }) => (hint === undefined ? message : `${message}. ${hint}`)).join('; ');
 }
 
-/** A majority of etcd must remain. For the only voter, the person is asked instead. */
+/** Explains why etcd would lose quorum without the node. The only voter needs consent instead. */
 function whyNotSpared(draft: Draft, node: NodeSpec): string | undefined {
   const violation = node.role === 'controlplane' ? whyQuorumNeeds(node.name, draft.input) : undefined;
   if (violation === undefined) return undefined;
@@ -257,7 +257,7 @@ function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
     );
 }
 
-/** A node that mounts volumes over iSCSI or runs a GPU loses that with its next boot: this must not hide in a list of changes. */
+/** Warns prominently about removed extensions, since the node may lose its iSCSI volumes or GPU at the next boot. */
 function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift): readonly Finding[] {
   if (removed.length === 0) return [];
   return [

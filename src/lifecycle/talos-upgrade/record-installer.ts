@@ -23,8 +23,8 @@ export async function recordInstaller(
 }
 
 /**
- * Records the image of the node's next boot, and makes the call that boots it. The record comes first, because the Kubernetes API may go down with
- * the node. It is taken back if the node refuses or fails the call.
+ * Records the node's next image, then makes the call that boots it, since the Kubernetes API may go down with the node. The record is reverted
+ * if the call is refused or fails.
  */
 export async function bootingImage<T>(
   context: Context,
@@ -40,7 +40,7 @@ export async function bootingImage<T>(
   try {
     return await call();
   } catch (reason) {
-    // The node's own error says more than one of this write.
+    // Ignore a failure to revert the record: the node's own error is more useful.
     if (reason instanceof IchorError && ['failed', 'refused', 'unsupported'].includes(reason.code))
       await recordInstaller(context, name, before).catch(() => undefined);
     throw reason;

@@ -1,6 +1,4 @@
-/**
- * What may not work after a rollback. Talos does not tell what its other boot entry has, so these checks assume the minor before the running one.
- */
+/** Checks what a rollback may break. Talos does not report the version of its other boot entry, so the checks assume the previous minor. */
 import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import { runsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
@@ -10,18 +8,18 @@ import { controlPlanes } from '../../spec/model.ts';
 import { unknownKinds } from '../bring-up/index.ts';
 import { asks, type Draft, type PlanInput } from '../core/step/draft.ts';
 
-/** Where the node or its etcd may not start any more, the plan needs a consent. */
+/** Requires consent if the node or its etcd may fail to start after the rollback. */
 export function rollbackFindings(draft: Draft, name: string): readonly Finding[] {
   return [...olderEtcd(draft, name), ...newerDocuments(draft, name), ...unsupportedKubernetes(draft.input, name)];
 }
 
-/** An etcd of 3.6 does not start any more once all members have agreed on 3.7, which Talos 1.14 brings. */
+/** etcd 3.6 cannot start once all members have moved to 3.7, which ships with Talos 1.14. */
 function olderEtcd(draft: Draft, name: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const planes = controlPlanes(cluster).map((node) => node.name);
   const runsNewer = (plane: string): boolean => {
     const talos = nodeIn(observation, plane)?.facts.talos;
-    // One that does not answer may well have it.
+    // Assume that an unreachable control plane runs 1.14.
     return talos?.kind !== 'read' || isAtLeastMinor(talos.value, '1.14');
   };
   if (!planes.includes(name) || !planes.every(runsNewer)) return [];
@@ -60,7 +58,7 @@ function unsupportedKubernetes({ observation }: PlanInput, name: string): readon
       severity: 'warning',
       rule: 'kubernetes-outside-range',
       message: `if ${name} ran Talos ${before} before, it goes back to a Talos that does not support its Kubernetes ${kubelet}`,
-      hint: 'Kubernetes does not go back. Upgrade the node again soon.',
+      hint: 'The rollback does not downgrade Kubernetes. Upgrade the node again soon.',
       node: name,
     },
   ];

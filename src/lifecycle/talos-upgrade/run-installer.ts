@@ -1,9 +1,7 @@
 /**
- * Writes an upgrade to a node's disk with LifecycleService (Talos 1.13 and later). That call pulls nothing, checks no etcd, drains nothing
- * and does not reboot.
- *
- * The installer must succeed only once in a boot. It keeps the default boot entry as the fallback and overwrites the other one, which
- * the second time is the version that runs (siderolabs/talos bootloader/grub flip, bootloader/sdboot Upgrade).
+ * Writes an upgrade to a node's disk with LifecycleService (Talos 1.13 and later), which does not pull, check etcd, drain or reboot. The
+ * installer must succeed at most once per boot: it keeps the default boot entry as the fallback and overwrites the other, so a second run
+ * would overwrite the running version (siderolabs/talos bootloader/grub flip, bootloader/sdboot Upgrade).
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -11,7 +9,7 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 import { readLastInstaller, type LastInstaller } from '../../observe/facts/installed-image.ts';
 
-/** On the disk, so that it outlasts the drain of a registry in the cluster. */
+/** The on-disk image store, so that the installer stays available if the drain stops an in-cluster registry. */
 const STORE = 'system';
 const REASON_LINES = 3;
 const NO_WAY_BACK =
@@ -24,7 +22,7 @@ export async function pullInstaller({ name, session, options }: OpenNode, instal
     return (await session.imagePull(installer, STORE, options)).name;
   } catch (reason) {
     options.signal.throwIfAborted();
-    // The connection broke: nothing is known of the registry, and pulling twice does no harm.
+    // A broken connection says nothing about the registry, and the pull is safe to retry.
     if (isTalosError(reason, 'unreachable')) throw reason;
     throw new IchorError('failed', `${name} cannot pull ${installer}: ${messageOf(reason)}`, {
       cause: reason,
@@ -42,7 +40,7 @@ export async function isWritten(node: OpenNode, image: string): Promise<boolean>
   if (last?.isWritten !== true) return false;
   if (last.image === image) return true;
   throw new IchorError('refused', `${node.name} has ${last.image} installed, and has not booted it yet`, {
-    hint: `Another upgrade now would overwrite the running version, which is its way back. \`ichor reboot ${shellWord(node.name)}\` boots that image, and \`ichor rollback ${shellWord(node.name)}\` drops it. Then run this again.`,
+    hint: `Another upgrade now would overwrite the running version, which is the fallback. \`ichor reboot ${shellWord(node.name)}\` boots that image, and \`ichor rollback ${shellWord(node.name)}\` drops it. Then run this again.`,
   });
 }
 
@@ -50,7 +48,7 @@ export async function isWritten(node: OpenNode, image: string): Promise<boolean>
 export async function runInstaller({ name, session, options }: OpenNode, image: string): Promise<void> {
   let output = '';
   let code: number | undefined;
-  // To the end of the stream: Talos removes the installer's container after it has sent the exit code.
+  // Read the stream to its end, since Talos removes the installer's container after sending the exit code.
   for await (const progress of session.lifecycleUpgrade({ image, store: STORE }, options)) {
     // Messages are pieces of the output, not lines.
     if (progress.kind === 'message') output = (output + progress.text).slice(-KEPT_OUTPUT);
@@ -86,11 +84,11 @@ async function readEndedInstaller(node: OpenNode): Promise<LastInstaller | undef
   const last = await readLastInstaller(node);
   if (last?.isWritten !== false) return last;
   await throwWhileInstallerRuns(node);
-  // It may have ended since the log was read.
+  // The installer may have finished since the log was read.
   return readLastInstaller(node);
 }
 
-/** Talos tries its lock before it looks at the request, so a request without an image asks just that. */
+/** Talos takes its upgrade lock before validating the request, so a request without an image only probes the lock. */
 async function throwWhileInstallerRuns({ session, options }: OpenNode): Promise<void> {
   try {
     for await (const _ of session.lifecycleUpgrade({ image: '', store: STORE }, options));

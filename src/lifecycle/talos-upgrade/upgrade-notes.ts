@@ -1,4 +1,4 @@
-/** Chooses the notes of the releases on the way that concern this cluster, by what each node runs and what the file gives it. */
+/** Selects the release notes along the upgrade path that affect this cluster, based on each node's running state and config. */
 import { optional } from '../../base/record.ts';
 import { upgradeNotes, type Subject } from '../../catalog/changes.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
@@ -13,7 +13,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
-/** Each note once, for all nodes that it concerns. `lastTalos`: where the run brings them. */
+/** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. */
 export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
   const { cluster, observation, rendered, images } = input;
   const told = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
@@ -22,7 +22,7 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
     const [runs, end] = [facts && valueOf(facts.talos), lastTalos.get(node.name)];
     if (facts === undefined || runs === undefined || end === undefined) continue;
     const config = effectiveConfig(configValues(rendered.get(node.name)?.config ?? '') ?? []);
-    // What changes in an extension matters where the node has it before and after.
+    // An extension's notes apply only if the node has it both before and after the upgrade.
     const kept = images?.get(node.name)?.extensions?.map(shortName);
     const extensions = (valueOf(facts.extensions) ?? []).filter((name) => kept?.includes(name) !== false);
     const has = (subject: Subject): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
@@ -47,7 +47,7 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
   );
 }
 
-/** Silence about a release would read as "nothing concerns you". */
+/** Reports releases for which Ichor has no notes, so that silence is not mistaken for "no relevant changes". */
 export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
   return [...new Set(nodes.map(({ talos }) => talos))].filter(isBeyondTables).map((talos) => {
     const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
@@ -96,7 +96,7 @@ const SUBJECTS: Readonly<Record<Subject, Test>> = {
   'lax-talos-api': ({ config }) => config.host.hasLaxApi,
   'secured-volumes': ({ config }) => config.host.securedVolumes.length > 0,
   'encrypted-raw-volumes': ({ config }) => config.host.encrypted.some(({ kind }) => kind === 'RawVolumeConfig'),
-  // The config of a new machine has it by default; a node that is upgraded gets it only from a patch.
+  // Workload isolation is the default on new machines, but an upgraded node gets it only from a patch.
   'isolated-iscsi': ({ node, config, extensions }) =>
     extensions.includes('iscsi-tools') &&
     config.host.isolatesWorkloads &&

@@ -14,9 +14,9 @@ import { planClusterTeardown } from './teardown-cluster.ts';
 import { planNodeTeardown } from './teardown-node.ts';
 
 export interface DestroyWork {
-  /** Metal is switched off, and does not wait in maintenance. */
+  /** Powers bare-metal machines off instead of leaving them in maintenance mode. */
   readonly off?: boolean;
-  /** Metal loses its whole system disk. */
+  /** Wipes the whole system disk of bare-metal machines. */
   readonly wipeDisk?: boolean;
 }
 

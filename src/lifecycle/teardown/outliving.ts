@@ -1,13 +1,13 @@
-/** What ends with a cluster, and what outlives it: listed with the plan, while Kubernetes can still tell. */
+/** Lists which volumes and Secrets are lost with a cluster and which survive it, while Kubernetes can still be queried. */
 import type { PersistentVolume } from '../../kubernetes/persistent-volumes.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 
-/** These keep their data on the nodes, and know only by objects in etcd where it is. */
+/** Storage drivers that keep data on the nodes and locate it only through objects in etcd. */
 const IN_CLUSTER = /longhorn|rook-ceph|linstor|mayastor/;
 
-/** `volumes` is undefined where Kubernetes does not answer. Volumes that are pinned to a node are listed with its wipe. */
+/** `volumes` is undefined if Kubernetes does not answer. Node-local volumes are listed with their node's wipe instead. */
 export function outlivingFindings(
   { keep }: Cluster,
   volumes: readonly PersistentVolume[] | undefined,

@@ -1,4 +1,4 @@
-/** Takes a node out of the cluster for good, with everything that it has there: its pods, etcd, Kubernetes, and its disk if that is wanted. */
+/** Plans a node's permanent removal: its pods, its etcd member, its Node and optionally its disk. */
 import { IchorError } from '../../base/errors.ts';
 import type { MachineSpec } from '../../observe/facts/machine-spec.ts';
 import { hasOpenPort, isVoter } from '../../observe/facts/node-state.ts';
@@ -30,12 +30,15 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean, delet
     .splice(first)
     .map((step) => ({ ...step, waitsFor: [...step.waitsFor, stopped ?? prepared] }));
   draft.steps.push(...leaving);
-  // Last, so that a killed run still finds the stopped VM as proof that the node is off.
+  // Delete the VM last, so that after a killed run the stopped VM still proves that the node is off.
   planVmDeletion(draft, name, { waitsFor: [stopped ?? prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
   return [];
 }
 
-/** `isStopped`: Proxmox shows that its VM is off, and the VM is deleted next. `wipe`: changes the usual reset, which ends with the machine off. */
+/**
+ * `isStopped` means that Proxmox reports the VM as off and it is deleted next. `wipe` overrides options of the default reset, which powers the
+ * machine off.
+ */
 export function planLeaving(
   draft: Draft,
   name: string,
@@ -44,7 +47,7 @@ export function planLeaving(
   const binding = draft.inventory.binding(name);
   const { spec: node, seen, member, registered } = binding;
   if (node.role === 'controlplane' && !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
-    throw new IchorError('unreachable', `${name} cannot be taken out of the cluster: no etcd with a majority answers`, {
+    throw new IchorError('unreachable', `${name} cannot be taken out of the cluster: etcd has no quorum`, {
       hint: 'Nothing was changed. Bring the control planes back first.',
     });
   const isThere = isTarget(binding);
@@ -62,7 +65,7 @@ export function planLeaving(
   // A graceful reset has left etcd already.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
-  // Advice to wipe the disk would hit the node that this machine is now.
+  // Do not advise wiping a machine that now serves as another node.
   return (isUnseen || binding.replaces) && !binding.isReused ? [notWiped(name)] : [];
 }
 
@@ -75,7 +78,7 @@ function notWiped(node: string): Finding {
   };
 }
 
-/** Places outside of the cluster that still name the node. */
+/** A hint that lists the external configuration which still refers to the node. */
 export function afterRemoval(cluster: Cluster, name: string): string | undefined {
   const node = cluster.nodes.find((spec) => spec.name === name);
   if (node === undefined) return undefined;
@@ -93,7 +96,7 @@ export function afterRemoval(cluster: Cluster, name: string): string | undefined
 function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): void {
   const voters = draft.input.observation.nodes.filter(isVoter).length;
   if (node.role === 'controlplane' && isVoter(seen) && voters <= 2)
-    throw new IchorError('refused', `without ${node.name} etcd has no majority that could let it go`, {
+    throw new IchorError('refused', `etcd would have no quorum to remove ${node.name} once that node is off`, {
       hint:
         voters < controlPlanes(fleetOf(draft.input)).length
           ? 'Nothing was changed. Bring the other control planes back first.'

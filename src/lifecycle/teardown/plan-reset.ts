@@ -18,16 +18,16 @@ import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
 export interface ResetWork {
   readonly node: string;
-  /** `system-disk`, volumes (`EPHEMERAL`, `u-data`), disks (`/dev/sdb`). Empty: its config and EPHEMERAL, so that it is as new. */
+  /** The targets to wipe: `system-disk`, volumes (`EPHEMERAL`, `u-data`) or disks (`/dev/sdb`). Empty means the config and EPHEMERAL. */
   readonly what: readonly string[];
-  /** Drained first; a control plane leaves etcd. */
+  /** Drains the node first, and makes a control plane leave etcd. */
   readonly graceful: boolean;
   readonly off: boolean;
-  /** It is taken out of the cluster, and its Node is deleted as well. */
+  /** The node leaves the cluster, and its Node is deleted too. */
   readonly isForGood?: true;
-  /** Unless it is switched off, it must be seen in maintenance, also when it has no system disk any more. */
+  /** Waits for the machine to answer in maintenance mode, even without a system disk, unless it is powered off. */
   readonly mustAnswer?: true;
-  /** All control planes are wiped, with a consent of its own. */
+  /** All control planes are being wiped, under a separate consent. */
   readonly endsCluster?: true;
 }
 
@@ -69,7 +69,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
       lostDisks: target.lostDisks,
       lostVolumes: target.lostVolumes,
       wipes: target.names,
-      // A person wipes a container, and sees whether that fails.
+      // No wait is needed for a container: the user wipes it and sees any failure.
       silenceMs: isContainer(node) ? 0 : rebootMs,
       destroys: [...target.losses, ...(endsEtcd ? [ONLY_COPY] : []), ...(mayEndEtcd ? [LAST_COPY] : [])],
       ...(endsEtcd && { endsEtcd }),
@@ -89,7 +89,10 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   return end === 'maintenance' && listed !== undefined ? resetMediaFindings(listed, seen, configOf(draft, name)) : [];
 }
 
-/** An earlier run may have been killed right after its call. Throws when the node is in maintenance and still has what is to be wiped. */
+/**
+ * Detects a reset by an earlier run that was killed just after its call. Throws if the node is in maintenance mode but the targets are not
+ * wiped.
+ */
 function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWork): boolean {
   const present = inventory.binding(name).seen;
   if (present.reached.kind !== 'maintenance' || off) return false;
@@ -107,12 +110,15 @@ const ONLY_COPY = 'the only copy of etcd, with all that Kubernetes knows';
 const LAST_COPY =
   'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor backup` and `ichor restore` start it again)';
 
-/** It has etcd data, and no control plane is seen to be part of a working etcd. */
+/** True if the node has etcd data and no healthy voter is observed. */
 function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
   return hasEtcd(seen) && !input.observation.nodes.some(isVoter);
 }
 
-/** Their UUIDs. From Talos 1.12 on a reset drops the partition of a volume; before, it only empties it. A wiped disk loses them all. */
+/**
+ * The UUIDs of the partitions that the reset deletes. Since Talos 1.12 a reset deletes a volume's partition instead of emptying it. A wiped
+ * disk loses all partitions.
+ */
 function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: Target): readonly string[] {
   const ids = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12') ? volumes : [];
   return (valueOf(facts.volumes) ?? []).flatMap(({ id, disk = '', partition }) =>
@@ -120,13 +126,13 @@ function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: T
   );
 }
 
-/** As after a reset of STATE alone. Before Talos 1.12 the partition is there also when it was emptied. */
+/** True if EPHEMERAL survived, as after a reset of only STATE. Always false before Talos 1.12, where an emptied partition remains too. */
 export function keepsEphemeral({ facts }: NodeObservation): boolean {
   const isDropped = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12');
   return isDropped && valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
 }
 
-/** Of a machine in maintenance. */
+/** True if a machine in maintenance mode shows that this target is already wiped. */
 function isWiped({ facts }: NodeObservation, part: string): boolean {
   const hasTalos = ({ contents }: ObservedDisk): boolean =>
     contents.includes('STATE') || contents.includes('EPHEMERAL');
@@ -138,8 +144,8 @@ function hasOnlyCopy({ inventory: { etcd } }: Draft, { node }: NodeObservation):
 }
 
 /**
- * etcd lets a member go only when the others that are up are a majority of those that stay (mayRemoveMember in etcd's server). Talos finds that out when
- * the pods are stopped already, and reboots the node as it was.
+ * etcd removes a member only if the healthy remaining members form a quorum (mayRemoveMember in etcd's server). Talos would notice only after
+ * stopping the pods, and then reboot the node unchanged.
  */
 function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boolean): void {
   const { input } = draft;
@@ -153,7 +159,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
-      hint: `Nothing was changed. ${force}: with it goes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
+      hint: `Nothing was changed. ${force}, which deletes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;

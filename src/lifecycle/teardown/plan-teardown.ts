@@ -1,4 +1,4 @@
-/** What `ichor rebuild` and `ichor destroy` do with one machine: whether it is still to be wiped, and how. */
+/** Decides whether and how `ichor rebuild` and `ichor destroy` wipe one machine. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -23,16 +23,19 @@ import { wayBackFindings } from './way-back.ts';
 export interface Teardown {
   /** The machines get a config again. */
   readonly isRebuilt: boolean;
-  /** Metal is switched off, and does not wait in maintenance. */
+  /** Powers bare-metal machines off instead of leaving them in maintenance mode. */
   readonly off: boolean;
-  /** Metal loses its whole system disk, not only its config and data. */
+  /** Wipes the whole system disk of bare-metal machines, not only their config and data. */
   readonly wholeDisk: boolean;
 }
 
-/** `empty`: nothing of the cluster is on it. `half-wiped`: it waits in maintenance, with system volumes on another disk. `unseen`: that is not known. */
+/**
+ * An `empty` machine has no cluster data. A `half-wiped` one is in maintenance mode with system volumes left on another disk. `unseen` means
+ * that the state is unknown.
+ */
 export type MachineState = 'empty' | 'half-wiped' | 'used' | 'unseen';
 
-/** Throws for a machine that is not the node's, and for one that cannot be wiped from here. */
+/** Throws if the wrong machine answers, or if Ichor cannot wipe the machine. */
 export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): MachineState {
   const { seen, vm } = draft.inventory.binding(node.name);
   const { reached } = seen;
@@ -53,7 +56,7 @@ export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): 
   });
 }
 
-/** What a reset is asked to wipe. From Talos 1.14 on etcd, the kubelet, images and logs can have partitions of their own. */
+/** The targets of the reset. Since Talos 1.14, etcd, the kubelet, images and logs can have their own partitions. */
 export function partsToWipe(node: NodeSpec, { facts }: NodeObservation, { wholeDisk }: Teardown): readonly string[] {
   if (wholeDisk && !isContainer(node)) return ['system-disk'];
   const own = (valueOf(facts.volumes) ?? []).flatMap(({ id, partition, phase }) =>
@@ -62,7 +65,7 @@ export function partsToWipe(node: NodeSpec, { facts }: NodeObservation, { wholeD
   return [...new Set(['STATE', 'EPHEMERAL', ...own])];
 }
 
-/** Adds the findings about the machine's way back. An error among them refuses the plan, unless the user has waived the check. */
+/** Checks that the machine will be reachable after the wipe. An error refuses the plan unless the user has waived the check. */
 export function proveWayBack(draft: Draft, node: NodeSpec, { off, wholeDisk, isRebuilt }: Teardown): void {
   const isVm = ownVm(draft, node) !== undefined;
   if (isVm ? !isRebuilt : off) return;
@@ -78,15 +81,15 @@ export function proveWayBack(draft: Draft, node: NodeSpec, { off, wholeDisk, isR
   draft.findings.push(...findings.map((finding) => ({ ...finding, severity: 'warning' as const })));
 }
 
-/** Whether the user has given up a machine that does not answer. */
+/** True if the user has consented to abandon an unreachable machine. */
 export function isForgotten(draft: Draft, node: string): boolean {
   const loss = `${node} is not waited for: it must never start with its old disk again`;
   return asks(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 
 /**
- * For a machine whose state is not known; a machine that is off is started. Its wipe is planned in the next round, but a missing consent stops the
- * run before the wait. `otherwise`: how to go on without the machine.
+ * Plans the wait for a machine in an unknown state, powering it on if needed. The next round plans the wipe, but consent is required now.
+ * `otherwise` is a hint on how to continue without the machine.
  */
 export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwise: string): void {
   const { isRebuilt, off, wholeDisk } = work;
@@ -116,7 +119,7 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
     draft.findings.push(about(node, { ...byRule('node-unreachable'), message: because, hint }));
 }
 
-/** A machine that the user has given up is wiped from the network, where its power control can do that. Any other is waited for. */
+/** Wipes a machine by network boot if the user has declared it dead and its power control allows that. Otherwise waits for it. */
 export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): void {
   const binding = draft.inventory.binding(node.name);
   if (binding.seen.reached.kind !== 'unreachable' || whyNoNetworkWipe(binding, node) !== undefined)
@@ -126,7 +129,7 @@ export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): 
   return planSilent(draft, node, work, otherwise);
 }
 
-/** The steps that `add` adds wait for all earlier ones, and get these arguments too. */
+/** Calls `add`, makes the new steps depend on all earlier ones, and merges `args` into their arguments. */
 export function afterAll(draft: Draft, add: () => void, args: StepArguments = {}): void {
   const before = draft.steps.map(({ id }) => id);
   add();

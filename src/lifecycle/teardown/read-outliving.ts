@@ -11,7 +11,7 @@ export async function readOutliving(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const session = input.observation.kubernetes.kind === 'read' ? parts.tools.kubernetes?.() : undefined;
-  // Where this fails, the plan warns that it cannot tell which claims lose their data.
+  // If this fails, the plan warns that it cannot tell which claims lose their data.
   const volumes = session && (await listPersistentVolumes(session.objects, { signal }).catch(() => undefined));
   signal.throwIfAborted();
   return outlivingFindings(input.cluster, volumes);

@@ -1,4 +1,4 @@
-/** Takes the marks of a rebuild off the nodes. From then on `ichor rebuild` wipes them again. */
+/** Removes the rebuild marks from the nodes. Without marks, the next `ichor rebuild` starts over and wipes them. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
 import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
@@ -16,10 +16,10 @@ type Tools = Pick<StepTools, 'reach' | 'clock'>;
 const DEADLINE_MS = 60_000;
 const PAUSE_MS = 500;
 
-/** The note that a rebuild keeps while it removes its marks. Killed right after the last one, it is not taken for a finished run. */
+/** A note stored while the marks are being removed, so that a run killed just after removing the last one can still be resumed. */
 const ENDING_NOTE = 'rebuild-ending';
 
-/** `node`: the one that is rebuilt. */
+/** `node` is the rebuilt node, or undefined for the whole cluster. */
 function endingNote(node: string | undefined): string {
   return JSON.stringify({ v: 1, node });
 }
@@ -59,10 +59,7 @@ export function markOf({ facts }: NodeObservation): RebuildScope | undefined {
   return valueOf(facts.config)?.rebuiltFor;
 }
 
-/**
- * Resolves when each node is seen without its mark. Ctrl-C does not stop it: the user would be told to run the command again, and that would
- * be a new rebuild.
- */
+/** Resolves when no node has a mark. Ignores Ctrl-C, because the user would be told to rerun the command, which would start a new rebuild. */
 export async function removeMarks(tools: Tools, nodes: readonly string[]): Promise<void> {
   if (nodes.length === 0) return;
   const deadline = withDeadline(tools.clock, DEADLINE_MS);
@@ -88,7 +85,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
   });
 }
 
-/** Removes a mark that it finds. A config that is stored for the next boot is stored again. */
+/** Returns true if the node has no mark. Otherwise removes the mark, preserving any staged config, and returns false. */
 async function isWithoutMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
   const node = await openNode(name, { reach, signal });
   const held = node && (await readHeldConfigs(node.session, node.options));

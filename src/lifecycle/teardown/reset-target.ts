@@ -1,4 +1,4 @@
-/** What a reset wipes: the parts that a person names, and all that Talos takes along with them. */
+/** Resolves what a reset wipes: the targets that the user names, and everything that Talos wipes along with them. */
 import { bothUnits } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { hasIdentity } from '../../images/disks/identity.ts';
@@ -10,22 +10,22 @@ import {
 } from '../../observe/facts/observation.ts';
 
 export interface Target {
-  /** What Talos is asked for. */
+  /** `volumes`, `disks` and `systemDisk` are the targets in the Talos request. */
   readonly volumes: readonly string[];
   readonly disks: readonly string[];
   readonly systemDisk: boolean;
-  /** What goes: every whole disk, and every volume, also those on these disks. */
+  /** `lostDisks` and `lostVolumes` list everything that is erased, including the volumes on erased disks. */
   readonly lostDisks: readonly string[];
   readonly lostVolumes: readonly string[];
-  /** For the step's title. */
+  /** Display names for the step's title. */
   readonly names: readonly string[];
   readonly losses: readonly string[];
   readonly confirm: readonly string[];
 }
 
 /**
- * With the system disk Talos wipes every whole disk that has one of these (siderolabs/talos pkg/machinery/resources/block
- * GetSystemDiskPaths). The last four can have a partition of their own from 1.14 on.
+ * When Talos wipes the system disk, it also wipes every disk that holds one of these volumes (siderolabs/talos pkg/machinery/resources/block
+ * GetSystemDiskPaths). Since 1.14 the last four can have their own partitions.
  */
 export const SYSTEM_VOLUMES: readonly string[] = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
 
@@ -55,7 +55,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
   };
 }
 
-/** The disks besides `named` that go with the system disk. */
+/** The disks other than `named` that Talos wipes along with the system disk. */
 function takenAlong(seen: NodeObservation, named: readonly string[]): readonly Found[] {
   const volumes = volumesOf(seen).filter(({ id, phase }) => SYSTEM_VOLUMES.includes(id) && phase !== 'undeclared');
   const paths = new Set(volumes.flatMap(({ disk }) => (disk === undefined || named.includes(disk) ? [] : disk)));
@@ -101,7 +101,7 @@ function findOne(seen: NodeObservation, name: string): Found {
   const volume = (valueOf(seen.facts.volumes) ?? []).find(
     ({ id }) => [name, `u-${name}`, `r-${name}`, `s-${name}`].includes(id) && id !== 'META',
   );
-  // A partition that no document declares is not known to a reset.
+  // A reset cannot target a partition that no config document declares.
   const isOfContainer = volume?.type === 'directory' && (volume.id === 'STATE' || volume.id === 'EPHEMERAL');
   if (isOfContainer || (volume?.location !== undefined && volume.phase !== 'undeclared'))
     return { volume: volume.id, loss: volumeLoss(seen.node, volume.id), confirm: confirmOf(seen.node, volume.id) };
@@ -130,7 +130,7 @@ function volumeLoss(node: string, id: string): string {
   return id === 'ETCD' ? `the etcd data of ${node} (ETCD)` : `what is on ${id}`;
 }
 
-/** Parts that every node has are confirmed by the name of the node, additional ones by their own name. */
+/** A system volume is confirmed by the node's name, and any other volume by its own name. */
 function confirmOf(node: string, id: string): string {
   return /^[A-Z]+$/.test(id) ? node : `${node}/${id}`;
 }

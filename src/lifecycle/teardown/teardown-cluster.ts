@@ -1,6 +1,6 @@
 /**
- * Wipes a whole cluster. Workers go first: they need the control planes to answer at all. Then one control plane goes, which etcd survives.
- * The quorum is given up only when these were seen to come back empty.
+ * Wipes a whole cluster. Workers go first, since their Talos API depends on the control planes. One control plane follows, which etcd
+ * survives. Quorum is given up only after those wipes are confirmed.
  */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -35,7 +35,7 @@ export interface ClusterTeardown extends Teardown {
   readonly keep: readonly string[];
 }
 
-/** Adds no step where all machines are empty. */
+/** Adds no step if all machines are empty. */
 export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   const { cluster } = draft.input;
   refuseKept(draft, work.keep);
@@ -92,7 +92,7 @@ function otherwiseText({ name, role }: NodeSpec, { isRebuilt }: Teardown): strin
   return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` leaves its data. ${forget}` : forget;
 }
 
-/** Metal before VMs in each, since it takes longer. */
+/** Groups the nodes into waves, with bare metal before VMs because it takes longer. */
 function wavesOf(nodes: readonly NodeSpec[]): readonly (readonly NodeSpec[])[] {
   const sorted = nodes.toSorted(
     (one, other) => Number(one.proxmox !== undefined) - Number(other.proxmox !== undefined),
@@ -118,7 +118,7 @@ function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
   draft.findings.push(...keptVolumes(draft, node, work));
 }
 
-/** With KubeSpan the node is reset first. Else the discovery service would list its old identity beside the new one, with the same address. */
+/** Resets a KubeSpan node first. Otherwise the discovery service would list its old and new identities with the same address. */
 function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teardown): void {
   const { name } = node;
   const binding = draft.inventory.binding(name);
@@ -144,7 +144,7 @@ function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly str
       });
 }
 
-/** They would keep the cluster's keys, and members of etcd its data: a new cluster would not be the only one. */
+/** Refuses if unlisted machines are running: they would keep the cluster's keys and any etcd data, and compete with a new cluster. */
 function refuseUnlisted(draft: Draft): void {
   const { input, inventory } = draft;
   const running = inventory.runningUnlisted;

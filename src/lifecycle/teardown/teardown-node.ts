@@ -1,4 +1,4 @@
-/** Wipes one machine of a cluster that goes on: it is drained and leaves etcd first, by the rules of every disruption. */
+/** Wipes one machine of a running cluster. The node is drained and leaves etcd first, under the usual disruption rules. */
 import { IchorError } from '../../base/errors.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
@@ -23,14 +23,14 @@ import {
 import { isSettled } from './steps/await-machine.ts';
 import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
 
-/** etcd is saved before any machine is wiped this way, also a worker. */
+/** Always backs up etcd before the wipe, even for a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
   (work.isRebuilt ? planNodeRebuild : planNodeDestroy)(draft, node, work);
   for (const [index, step] of draft.steps.entries())
     if (traitsOf(step).destroys) draft.steps[index] = { ...step, args: { ...step.args, needsBackup: true } };
 }
 
-/** Adds nothing where the machine is empty. */
+/** Adds no step if the machine is empty. */
 function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = stateOf(draft, node, work);
   if (state === 'empty') return;
@@ -79,7 +79,7 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
 
 function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { seen } = draft.inventory.target(node.name);
-  // A member that does not work cannot leave by itself; it is taken off the list afterwards.
+  // An unhealthy member cannot leave etcd by itself; it is removed afterwards.
   const graceful = node.role === 'worker' || isVoter(seen);
   planReset(draft, { node: node.name, what: partsToWipe(node, seen, work), graceful, off: work.off, mustAnswer: true });
 }

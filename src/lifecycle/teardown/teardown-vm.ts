@@ -1,4 +1,4 @@
-/** The part of `ichor rebuild` and `ichor destroy` that is about a VM which Ichor manages. */
+/** Plans `ichor rebuild` and `ichor destroy` for a VM that Ichor manages. */
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
@@ -13,13 +13,13 @@ import { stalePeerFindings } from '../membership/index.ts';
 import { planSystemDiskReplacement, planVmDeletion, type VmWork } from '../vms/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
 
-/** Undefined for metal, for a VM that the file does not let Ichor manage, and where no VM exists. Throws for a VM that Ichor may not touch. */
+/** Returns undefined for bare metal, an unmanaged VM or a missing VM. Throws for a VM that Ichor may not touch. */
 export function ownVm({ inventory }: Draft, { name }: NodeSpec): FoundMachine | undefined {
   const binding = inventory.binding(name);
   return binding.vm.kind === 'none' ? undefined : managedVm(binding);
 }
 
-/** Of a VM in maintenance. A disk image has Talos on it from the start. */
+/** True if a VM in maintenance mode has an unused system disk. A qcow2 image has Talos preinstalled. */
 export function hasNewDisk({ proxmox }: NodeSpec, { facts }: NodeObservation): boolean {
   const system = valueOf(facts.systemDisk);
   if (system == null) return true;

@@ -1,4 +1,4 @@
-/** Whether a machine will wait in maintenance after its wipe, where this computer finds it. Asked while the machine still has its data. */
+/** Checks before a wipe that the machine will come up in maintenance mode and that this computer will find it. */
 import { mediaOf } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { compareVersions } from '../../catalog/version.ts';
@@ -16,15 +16,15 @@ export interface Wiping {
   readonly seen: NodeObservation;
   /** Nothing is left to boot on the system disk. */
   readonly wholeDisk: boolean;
-  /** It gets a config afterwards. */
+  /** The machine gets a config afterwards. */
   readonly isRebuilt: boolean;
-  /** Ichor gives it a new disk, and the file's image to boot. */
+  /** The machine is a VM that gets a new disk and boots the file's image. */
   readonly isVm: boolean;
 }
 
 type Obstacle = { readonly why: string; readonly hint: string } | undefined;
 
-/** Errors for what is known to go wrong, and warnings of what Ichor cannot see. */
+/** Returns errors for certain failures, and warnings for conditions that Ichor cannot verify. */
 export function wayBackFindings(wiping: Wiping): readonly Finding[] {
   const { node } = wiping;
   const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
@@ -45,7 +45,7 @@ function notDirect({ seen: { reached } }: Wiping): Obstacle {
   };
 }
 
-/** A static address is part of the config, and goes with it. */
+/** Checks that the machine can be found after its static address is erased with its config. */
 function notFound({ cluster, node, seen }: Wiping): Obstacle {
   const ip = wantedIp(node);
   const holdsAddress =
@@ -81,7 +81,7 @@ function nothingToBoot({ node, wholeDisk }: Wiping): Obstacle {
   };
 }
 
-/** A reset leaves Talos on the disk, and an upgrade does not go back. */
+/** A reset leaves the newer Talos on the disk, and the upgrade that follows never downgrades. */
 function newerTalos({ node, seen, wholeDisk, isRebuilt }: Wiping): Obstacle {
   const runs = valueOf(seen.facts.talos);
   if (!isRebuilt || wholeDisk || isContainer(node) || runs === undefined || compareVersions(runs, node.talos) <= 0)

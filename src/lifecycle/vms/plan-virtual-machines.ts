@@ -6,7 +6,7 @@ import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { createVm, startVm } from './steps/make-machine.ts';
 
-/** Before the node is searched for on the network. A machine that answers exists, on any host. */
+/** Runs before the step that finds the node. Plans nothing for a machine that answers, whichever host it is on. */
 export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
   const { proxmox } = node;
   const fact = observed.facts.virtualMachine;

@@ -1,4 +1,4 @@
-/** Plans the adoption of VMs and the changes of their hardware, and says why a difference stays. */
+/** Plans VM adoptions and hardware changes, and explains the differences that are left unchanged. */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { movesOf } from '../../observe/facts/node-moves.ts';
@@ -27,7 +27,7 @@ interface Subject {
   readonly machine: FoundMachine;
 }
 
-/** Also for nodes that an error bars: the missing disk or device may be that error. */
+/** Includes nodes barred by an error, since a missing disk or device may be the cause. */
 export function planVmChanges(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return [];
@@ -39,7 +39,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
     const subject = { node, seen, machine: vm.machine };
     if (vm.kind === 'adoptable') return planAdoption(draft, subject);
     if (vm.kind === 'managed') return planHardware(draft, subject);
-    // Where the node does not answer, `foreign-vm` says it.
+    // An unreachable node is covered by the `foreign-vm` finding instead.
     if (vm.kind !== 'other' || !['secure', 'maintenance'].includes(seen.reached.kind)) return [];
     const message = `${node.name}: VM ${vm.machine.vmid} ${vm.why}, so Ichor does not change it`;
     return about(node, { ...byRule('vm-not-the-node'), message, hint: 'Check `proxmox.vmid`.' });
@@ -80,7 +80,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
   const isMoving =
     machine.differences.length > 0 &&
     movesOf(draft.input.cluster, draft.input.observation).some((move) => move.node === node);
-  // The cloud-init drive has no way back: a move changes it itself, and a new gateway goes there only after its trial.
+  // The cloud-init drive has no rollback, so leave it to the move step, and write a new gateway only after its trial.
   const isUntried = isMoving || networkChanges(seen).length > 0 || triesConfig(seen);
   const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
   const of = (change: HardwareDifference['change']): readonly HardwareDifference[] =>
@@ -106,7 +106,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
   return [];
 }
 
-/** A silent node gets the change at once: the card may be on the wrong network since a run was killed during its trial. */
+/** An unreachable node is changed at once, since a killed trial may have left its card on the wrong network. */
 function planNetwork(draft: Draft, subject: Subject, differences: readonly HardwareDifference[]): void {
   if (differences.length === 0) return;
   const { cluster, observation } = draft.input;
@@ -171,7 +171,7 @@ function planResize(draft: Draft, subject: Subject, differences: readonly Hardwa
 
 type ChangeSketch = Omit<Parameters<typeof changeVm.add>[1], 'estimateMs'>;
 
-/** The steps on one VM go one after another: each changes the digest that the next one sends. */
+/** Steps on one VM run sequentially, because each changes the Proxmox config digest that the next must send. */
 function sketchOf(
   { steps }: Draft,
   { node, machine }: Subject,
@@ -206,7 +206,10 @@ function keep(draft: Draft, node: NodeSpec, kept: readonly HardwareDifference[],
   if (differences.length > 0) draft.differences.push({ node: node.name, differences, why });
 }
 
-/** A node's later steps may need the new disk or device. Steps that take the node down are put in order with all disruptions. */
+/**
+ * Makes a node's later steps wait for its live VM changes, whose disk or device they may need. Disruptive VM changes are ordered with the
+ * other disruptions.
+ */
 export function afterVmChanges({ steps }: Draft): readonly Step[] {
   const first = vmSteps(steps).filter(({ impact }) => impact === 'live');
   return steps.map((step, index) => {

@@ -17,15 +17,15 @@ import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from
 export interface VmWork {
   readonly because?: string;
   readonly waitsFor?: readonly string[];
-  /** The whole cluster ends: the step takes no turn and passes no quorum check. */
+  /** The whole cluster is torn down, so disruption limits and the quorum check do not apply. */
   readonly givesUpQuorum?: boolean;
-  /** The steps that it waits for take the node out of the cluster, so it disrupts nothing. */
+  /** Earlier steps remove the node from the cluster, so this step disrupts nothing. */
   readonly hasLeft?: boolean;
-  /** The disks that go, by their paths in Talos: the plan lists the claims on them. */
+  /** The Talos device paths of the erased disks, used to list the affected claims. */
   readonly lostDisks?: readonly string[];
 }
 
-/** Proves rights, storages and devices for a later step, and has the host download the image. Changes no VM. */
+/** Verifies permissions, storages and devices for a later step, and has the host download the image. Changes no VM. */
 export function planVmPreparation(
   draft: Draft,
   node: string,
@@ -98,7 +98,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
   return `replace-system-disk/${node}`;
 }
 
-/** The users' data on the disks that go: the name of a Proxmox disk does not tell it. */
+/** Names the user and raw volumes on the erased disks, since a Proxmox disk's name does not show its contents. */
 function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmWork): readonly string[] {
   const volumes = valueOf(inventory.binding(node).seen.facts.volumes) ?? [];
   return volumes.flatMap(({ id, disk = '' }) =>
@@ -106,7 +106,7 @@ function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmW
   );
 }
 
-/** Found out before the old disk is gone: afterwards `apply` would refuse to install. */
+/** Refuses an ambiguous `install.disk` before the old disk is deleted, since `apply` would then refuse to install. */
 function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: FoundMachine, system: VmDisk): void {
   const install = input.cluster.nodes.find(({ name }) => name === node)?.install;
   const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isOfCsi(disk));

@@ -1,4 +1,4 @@
-/** How a step's action reaches Proxmox. */
+/** Restarts a VM with changed hardware, for use in step actions. */
 import { IchorError } from '../../base/errors.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import type { PlannedChange } from '../../providers/proxmox/change.ts';
@@ -16,7 +16,7 @@ export function restartWithChanges(node: string, planned: PlannedChange, context
       },
       async shutDown() {
         const open = await openNode(node, context);
-        // `force` leaves out only Talos' own drain.
+        // `force` skips only Talos' own drain.
         await open?.session.shutdown({ force: true }, open.options);
         if (open !== undefined) return true;
         if (isServing) throw new IchorError('unreachable', `${node} does not answer, and was not shut down`);

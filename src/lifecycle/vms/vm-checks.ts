@@ -1,4 +1,4 @@
-/** Facts from Proxmox about the virtual machines of nodes that a person must know. */
+/** Findings about the nodes' VMs, from the facts that Proxmox reports. */
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -6,7 +6,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { about } from '../core/step/node-finding.ts';
 
-/** A machine that was not made by Ichor is never touched: its owner must say what is meant. */
+/** Reports control plane snapshots, and VMs that Ichor did not create and leaves for their owner to decide on. */
 export function machineFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const machine = valueOf(observed.facts.virtualMachine);
   if (machine?.kind !== 'there') return [];
@@ -28,7 +28,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
   ];
 }
 
-/** One token or one server is most often the reason for all of them. */
+/** Groups unreadable VMs by error, since one token or server is usually the cause for all. */
 export function unseenMachines(cluster: Cluster, observation: Observation): readonly Finding[] {
   const names = new Map<string, string[]>();
   for (const { name, proxmox } of cluster.nodes) {
@@ -46,13 +46,13 @@ export function unseenMachines(cluster: Cluster, observation: Observation): read
   });
 }
 
-/** A machine that is off or not made yet cannot answer, and the plan shows what is done about that. */
+/** True if the node's VM is off or not created yet, so that it is not expected to answer. */
 export function isOff({ facts }: NodeObservation): boolean {
   const machine = valueOf(facts.virtualMachine);
   return machine?.kind === 'absent' || (machine?.kind === 'there' && !machine.isRunning);
 }
 
-/** Whether the machine is the one that the spec means, although another program or person has made it. */
+/** True if this is the spec's machine, even if another program or person created it. */
 function isMeant(node: NodeSpec, machine: FoundMachine): boolean {
   const hasUuid = machine.uuid !== undefined && machine.uuid === node.identity.uuid;
   return machine.isOurs || hasUuid || machine.macs.some((mac) => node.identity.macs.includes(mac));

@@ -1,4 +1,4 @@
-/** The Proxmox hosts under the nodes: whether their memory is enough, and whether one of them carries the majority of etcd. */
+/** Checks that the Proxmox hosts have enough memory, and that no single host runs a majority of etcd. */
 import { binarySize } from '../../base/byte-size.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { HostLoad } from '../../providers/proxmox/port.ts';
@@ -12,12 +12,12 @@ const GIB = 2 ** 30;
 /** Proxmox VE's own requirement. ZFS and Ceph need more. */
 const DEFAULT_RESERVE = 2 * GIB;
 
-/** A VM that is still to be created, or to get another size. */
+/** The memory demand of a VM that will be created or resized. */
 interface Claim {
   readonly node: NodeSpec;
   readonly host: string;
   readonly load: HostLoad;
-  /** Negative when it gives memory back. */
+  /** Negative if the VM shrinks. */
   readonly moreBytes: number;
 }
 
@@ -32,7 +32,7 @@ function claimsOf({ nodes }: Cluster, observation: Observation): readonly Claim[
   });
 }
 
-/** With these claims granted. Undefined when they fit. */
+/** Describes the host's memory shortage if all these claims are granted; undefined if they fit. */
 function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string | undefined {
   const beside = claims.filter(
     (claim) => claim.host === host && claim.node.proxmox?.api?.host === node.proxmox?.api?.host,
@@ -45,7 +45,7 @@ function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string
   return `${host} has ${all} of memory: its guests would get ${given}, and the host needs ${kept}`;
 }
 
-/** Why the node's VM may not grow now. It waits for VMs that give memory back, and for good where the file sets a reserve. */
+/** Why the node's VM may not grow now: other VMs must shrink first, or it would violate the file's `hostReserve`. */
 export function whyNoRoom(cluster: Cluster, observation: Observation, node: NodeSpec): string | undefined {
   const claims = claimsOf(cluster, observation);
   const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
@@ -82,7 +82,7 @@ export function hostFindings(cluster: Cluster, observation: Observation): readon
   return [...findings, ...movedTogether(cluster, observation)];
 }
 
-/** `check` reports the hosts of the file; this is for VMs that have migrated since. */
+/** Reports control plane VMs that migrated onto one host. `ichor check` covers the placement in the file. */
 function movedTogether(cluster: Cluster, observation: Observation): readonly Finding[] {
   const hostOf = ({ name, proxmox }: NodeSpec): string | undefined => {
     const seen = nodeIn(observation, name);

@@ -33,7 +33,7 @@ export function keyRisks(observed: NodeObservation, wanted: string): readonly Ke
     const all = listField(fieldsOf(fieldsOf(parseConfig(wanted).get(document))['encryption']), 'keys');
     const added = keys.filter((key) => key.document === document && key.change === 'added');
     if (added.length === all.length) return [{ document, kind: 'all-replaced' }];
-    // The node tells neither its keys nor what a change of its config was about.
+    // Require a reboot since the last config change, because the node reports neither its keys nor what changed.
     if (valueOf(observed.facts.configTrial)?.changes !== 1) return [{ document, kind: 'not-booted' }];
     return volumeOf(document, volumes)?.lacksKeys === true ? [{ document, kind: 'not-written' }] : [];
   });
@@ -44,7 +44,7 @@ function volumeOf(document: string, volumes: readonly ObservedVolume[]): Observe
   return volumes.find(({ id }) => id === volumeIdOf(document));
 }
 
-/** A user volume without its document is only unmounted. Talos' own volumes are needed for the boot, with or without one. */
+/** Finds system volumes that lose their encryption config and would block the boot. A user volume without its document is merely unmounted. */
 function lostEncryption(
   differences: readonly ConfigDifference[],
   volumes: readonly ObservedVolume[],
@@ -100,7 +100,7 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
       return error(
         'encryption-removed',
         `the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
-        `Write its \`encryption\` into the file. It ends only with a new install: \`ichor reset ${name} system-disk\`.`,
+        `Write its \`encryption\` into the file. Only a new install removes the encryption: \`ichor reset ${name} system-disk\`.`,
       );
     case 'all-replaced':
       return error(
@@ -123,7 +123,7 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
   }
 }
 
-/** A machine that is still to be installed, and from whose UUID Talos would make no key. */
+/** Reports an uninstalled machine whose UUID is too weak for Talos to derive a `nodeID` key. */
 export function nodeIdFindings(
   node: NodeSpec,
   { reached, facts }: NodeObservation,
@@ -139,7 +139,7 @@ export function nodeIdFindings(
   return [about(node, { severity: 'error', rule: 'disk-key', message, hint })];
 }
 
-/** Talos reads these when it formats a volume. */
+/** Reports changes to encryption settings that Talos reads only when it formats a volume. */
 export function formatFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const volumes = valueOf(observed.facts.volumes) ?? [];
   return (valueOf(observed.facts.config)?.differences ?? [])

@@ -6,15 +6,15 @@ import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/
 export interface InstallLosses {
   /** `EPHEMERAL on /dev/sda` */
   readonly losses: readonly string[];
-  /** Data of another system goes under the name of its disk, what an earlier Talos left under that of the node. */
+  /** The consent subjects: the disk's name for another system's data, and the node's name for data from an earlier Talos. */
   readonly names: readonly string[];
   /** Facts that the node has not reported yet, without which the losses are not known. */
   readonly unread: readonly string[];
 }
 
 /**
- * What is on the disk that the install will write over. The installer always writes a new partition table: `wipe: false` only keeps it
- * from writing zeros before. `config` is the rendered one.
+ * Lists the data on the install disk of the rendered `config`. The installer always writes a new partition table; `wipe: false` only skips
+ * zeroing the disk.
  */
 export function installLosses(node: NodeSpec, observed: NodeObservation, config: string): InstallLosses {
   const disks = valueOf(observed.facts.disks);
@@ -32,7 +32,7 @@ export function installLosses(node: NodeSpec, observed: NodeObservation, config:
   };
 }
 
-/** Talos that is on a disk does not install again: it boots what is there, with the new config. */
+/** An installed Talos does not reinstall; it just boots with the new config. */
 export function willInstall(node: NodeSpec, observed: NodeObservation): boolean {
   return installsToDisk(node) && valueOf(observed.facts.systemDisk) == null;
 }

@@ -1,6 +1,6 @@
 /**
- * Which of a machine's own disks its config tells Talos to install on. This is found out before the config is sent: nothing asks again
- * before that disk is written over, and with a selector that matches nothing the node stays in maintenance without a word.
+ * Resolves a config's install disk among the machine's disks before the config is sent. Talos overwrites that disk without asking, and
+ * silently stays in maintenance mode if the selector matches nothing.
  */
 import { describeDisk } from '../../images/disks/disk.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
@@ -10,17 +10,17 @@ import { installTargetOf } from './install-target.ts';
 
 export type InstallDisk =
   | { readonly kind: 'found'; readonly disk: ObservedDisk }
-  /** Talos takes the first; which that is can change between boots. */
+  /** Several disks match. Talos takes the first, and the order can change between boots. */
   | { readonly kind: 'ambiguous'; readonly disks: readonly ObservedDisk[] }
   | { readonly kind: 'missing'; readonly why: string }
-  /** The node has not listed the links of its disks yet. */
+  /** The node has not listed its disks' symlinks yet. */
   | { readonly kind: 'unread'; readonly why: string }
-  /** Only Talos itself can tell: it may be any disk. */
+  /** Ichor cannot evaluate the selector, so any disk may match. */
   | { readonly kind: 'unjudged'; readonly why: string }
   /** The config asks for no install. */
   | { readonly kind: 'none' };
 
-/** `config`: the rendered one, since patches may change the disk. */
+/** `config` must be the rendered config, since patches may change the disk. */
 export function resolveInstallDisk(config: string, disks: readonly ObservedDisk[]): InstallDisk {
   const target = installTargetOf(config);
   switch (target.kind) {
@@ -35,7 +35,7 @@ export function resolveInstallDisk(config: string, disks: readonly ObservedDisk[
   }
 }
 
-/** For a person to recognise the disk by, with what is on it now. Undefined where it is not known for sure which it is. */
+/** Describes the install disk and its current contents for the user. Undefined if the disk is not certain. */
 export function installDiskText(config: string, disks: readonly ObservedDisk[]): string | undefined {
   const chosen = resolveInstallDisk(config, disks);
   if (chosen.kind !== 'found') return undefined;
@@ -72,7 +72,7 @@ function resolvePath(path: string, disks: readonly ObservedDisk[]): InstallDisk 
   };
 }
 
-/** With its names in the folder in which a link was looked for. */
+/** Describes a disk, including its symlinks in `folder`. */
 function withLinks(disk: ObservedDisk, folder: string | undefined): string {
   const links = folder === undefined ? [] : (disk.symlinks ?? []).filter((link) => link.startsWith(folder));
   return links.length === 0 ? describeDisk(disk) : `${describeDisk(disk)} (${links.join(', ')})`;

@@ -1,6 +1,6 @@
 /**
- * Which steps a node's volumes need: documents that a running node takes at once, volumes that are made anew because Talos never shrinks
- * or encrypts one, and for every declared volume that is not there as declared a wait that fails when it does not come.
+ * Plans a node's volume steps: documents to apply live, volumes to recreate because Talos never shrinks or encrypts one in place, and a wait
+ * for each declared volume that is not ready yet.
  */
 import { bothUnits } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -35,7 +35,7 @@ import { volumeReady } from './steps/volume-ready.ts';
 import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { whyNoRoom } from './volume-room.ts';
 
-/** Adds the steps; returns what is said and needs none. */
+/** Adds the volume steps, and returns findings for anything that gets no step. */
 export function planVolumes(draft: Draft): readonly Finding[] {
   const { cluster, observation, rendered } = draft.input;
   return cluster.nodes.flatMap((node) => {
@@ -44,13 +44,13 @@ export function planVolumes(draft: Draft): readonly Finding[] {
     const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
     const work: VolumeWork = { draft, node, observed };
     if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planArriving(work, declared);
-    // The findings are told in any case; the steps of a node that has to wait are dropped.
+    // A node that must wait still gets its findings, but its steps are discarded.
     const isHeld = whyNotChanged(cluster, observation, node.name) !== undefined;
     return planRunning(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
   });
 }
 
-/** Its config brings the volumes along; whether they come is seen once it runs. */
+/** A new node's config already declares its volumes, so only wait for them. */
 function planArriving(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   for (const volume of declared) planReady(work, { volume });
   return [];
@@ -112,7 +112,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   ];
 }
 
-/** Those that differ only by what the file never had. Like every such setting, they stay without `--prune`. */
+/** The documents whose only differences are settings that were never in the file. They are kept unless `--prune` is given. */
 function foreignDocuments(differences: readonly ConfigDifference[]): readonly string[] {
   const isForeign = ({ change, mayGo, wasFound, isUndecided }: ConfigDifference): boolean =>
     (change === 'removed' || wasFound === true || isUndecided === true) && mayGo !== true;
@@ -120,7 +120,7 @@ function foreignDocuments(differences: readonly ConfigDifference[]): readonly st
   return [...new Set(differences.map(({ document }) => document))].filter((document) => !asked.has(document));
 }
 
-/** A new volume that Talos could only fail to make: its document is not even sent. */
+/** Detects a new volume that does not fit, so that its document is not sent. */
 function withoutRoom(
   need: VolumeNeed,
   observed: NodeObservation,
@@ -129,7 +129,7 @@ function withoutRoom(
   return why === undefined ? [] : [{ need, why }];
 }
 
-/** Ready, and no larger or smaller than declared. What grows at the next boot is there. */
+/** True if the volume is ready and matches its declaration, or will grow to match at the next boot. */
 function isThere({ volume, present, change }: VolumeNeed): boolean {
   if (present?.phase !== 'ready' || change?.kind === 'destroys') return false;
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
@@ -180,7 +180,7 @@ function becauseOf({ volume, present }: VolumeNeed, { node }: NodeObservation): 
   return `${volume.id} on ${node} is ${phaseText(present)}${present.error === undefined ? '' : `: ${present.error}`}`;
 }
 
-/** These are volumes of the file: what is missing is only that the node's config names them. */
+/** For a volume in the file, `undeclared` means only that the node's config lacks it so far. */
 function phaseText({ phase }: ObservedVolume): string {
   return phase === 'undeclared' ? 'not in the config that it runs yet' : phase;
 }

@@ -1,6 +1,6 @@
 /**
- * Plans how to empty one volume of one node: the step that makes it anew, nothing for an empty volume, and the missing steps for one that
- * an earlier run has left in pieces. Nothing else of the node changes.
+ * Plans the wipe of one volume by recreating it, or finishes an interrupted wipe. An empty volume needs no step, and nothing else on the node
+ * changes.
  */
 import { IchorError } from '../../base/errors.ts';
 import { wipeProcedure } from '../../images/disks/volume-changes.ts';
@@ -15,19 +15,19 @@ import { volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 
-/** A volume as a person names it, found on its node. */
+/** The volume that the user named, resolved on its node. */
 export interface WipeTarget {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   /** `u-data`, `EPHEMERAL` */
   readonly id: string;
-  /** Absent when the spec has it no more. */
+  /** Absent if the spec no longer declares the volume. */
   readonly declared?: DeclaredVolume;
-  /** Absent when the node has nothing of it. */
+  /** Absent if the volume does not exist on the node. */
   readonly present?: ObservedVolume;
 }
 
-/** `name` with or without `u-`. Throws for a volume that does not exist, and for one that is no volume of its own. */
+/** `name` may omit the `u-` prefix. Throws if the volume does not exist or cannot be wiped on its own. */
 export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): WipeTarget {
   const observed = identify(input.cluster, input.observation).target(node.name).seen;
   const { volumes } = observed.facts;
@@ -65,7 +65,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const volume = declared ?? leftVolume(id);
   const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
   if (present?.partition === undefined) {
-    // Its partition is dropped already, by a run that was interrupted.
+    // An interrupted run has already dropped the partition.
     if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
     planReady(work, { volume, ...(present === undefined ? {} : { present }) });
     return;
@@ -87,7 +87,7 @@ const KINDS = {
   u: ['UserVolumeConfig', 'user'],
 } as const;
 
-/** Talos has it on every node, also without a document for it. */
+/** EPHEMERAL exists on every node, even without a config document. */
 function ephemeralOf(present: ObservedVolume | undefined): DeclaredVolume {
   return {
     id: 'EPHEMERAL',

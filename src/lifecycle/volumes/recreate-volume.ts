@@ -1,4 +1,4 @@
-/** The step that makes one volume anew: because it cannot be changed into the declared one, or because somebody asks for it. */
+/** Plans the step that recreates a volume, on request or because it cannot be changed in place. */
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
 import { whyNotUp } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
@@ -17,7 +17,7 @@ export interface VolumeWork {
   readonly observed: NodeObservation;
 }
 
-/** The owner of the volumes; `talos` is the version that runs on it. */
+/** Describes the node that has the volumes; `talos` is its running version. */
 export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner {
   const isAlone = node.role === 'controlplane' && controlPlanes(draft.input.cluster).length === 1;
   return { role: node.role, talos, isAlone };
@@ -25,7 +25,7 @@ export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner
 
 export interface Remake {
   readonly talos: string;
-  /** The volume is removed in any state: the step ends with a new partition, or with none where the volume is not declared any more. */
+  /** Forces a wipe even if the volume matches its declaration. A `declared` volume gets a new partition; a `left` one is only deleted. */
   readonly wipes?: 'declared' | 'left';
 }
 
@@ -34,7 +34,7 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }:
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;
   const isNode = volume.kind === 'system';
-  // The first steps of this plan may bring the cluster up; then the next round plans this one.
+  // Earlier steps may bring the cluster up, so leave this step to the next round.
   if (isNode && draft.steps.length > 0 && whyNotUp(draft.input.cluster, draft.input.observation) !== undefined) return;
   const noRoom =
     wipes === 'left'
@@ -53,7 +53,7 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }:
       destroys: [volumeText(present)],
       // The exact name of the volume: the name of the node would confirm the loss of everything on it.
       confirm: `${node.name}/${volume.id}`,
-      // Without room, doing it by hand would lose the data for nothing as well.
+      // Offer no manual procedure if there is no room, since it would also lose the data for nothing.
       procedure: noRoom === undefined ? change.procedure.map((line) => filledIn(line, observed, present)) : [],
       role: node.role,
       ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
@@ -80,7 +80,7 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
   return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
 }
 
-/** Why `apply` leaves the work to a person; undefined when it does it itself. */
+/** Why the user must recreate the volume manually; undefined if `apply` can do it. */
 function whyByHand(
   work: VolumeWork,
   { volume }: VolumeNeed,

@@ -1,6 +1,6 @@
 /**
- * Compares a machine's own disks with its install disk and its volumes, before anything is sent to it: no room, no disk, another system's
- * data, another Talos.
+ * Checks the install disk and volumes against a machine's actual disks before sending its config. Reports missing disks, lack of space,
+ * foreign data and existing Talos installs.
  */
 import { shellWord } from '../../base/shell-word.ts';
 import { lintInstallDiskSize } from '../../images/disks/install-disk.ts';
@@ -55,7 +55,7 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
   ];
 }
 
-/** The disk that Talos is on, or will be; undefined where that is not known for sure. */
+/** The current or future system disk; undefined if it is not certain. */
 function installTarget(
   config: string,
   observed: NodeObservation,
@@ -86,7 +86,7 @@ function installedAlready(
   ];
 }
 
-/** Storage of workloads that fills the boot disk takes the node's images with it. */
+/** Checks the install disk's size, since workload data that fills it causes the node's images to be evicted. */
 function sizeRemarks(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): readonly Remark[] {
   return lintInstallDiskSize({ disk, ...usesOf(cluster, node, BigInt(disk.sizeBytes)) }).map(
     ({ severity, rule, message, hint }) => ({
@@ -157,7 +157,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
         {
           ...byRule('volume-disk-foreign'),
           message: `${what} is to be made on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
-          hint: `Talos makes no volume over other data. If it may go: \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
+          hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
         },
       ];
     }

@@ -10,7 +10,7 @@ import { defaultAddedBy, withoutDefaults } from '../../observe/machine-config/ne
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 
 export interface VolumeDocuments {
-  /** These documents become as the file has them, or are removed if it has none. All others stay as they run. */
+  /** The documents to replace with the file's version, or to remove if the file has none. All others are unchanged. */
   readonly documents: readonly string[];
   /** Defaults of new clusters that stay off on this node. */
   readonly without?: readonly string[] | undefined;
@@ -22,7 +22,7 @@ export async function sendVolumeDocuments(
   { documents, without = [] }: VolumeDocuments,
 ): Promise<void> {
   const running = await readRunningConfig(node);
-  // A node that came up with an older Talos is judged by what that version has of its own.
+  // Use the config format that the node runs, which may be that of an older Talos.
   const whole = wantedForm(running, renderedConfig(tools, node.name), []);
   const wanted =
     without.length === 0 ? whole : withoutDefaults(whole, without, await readTalosVersion(node.session, node.options));
@@ -33,7 +33,7 @@ export async function sendVolumeDocuments(
   if (diffConfigs(running, config).length > 0) await sendConfig(node, config, 'no-reboot');
 }
 
-/** Talos then unmounts the volume, and keeps its partition. */
+/** Removes the document, which makes Talos unmount the volume but keep its partition. */
 export async function removeVolumeDocument(node: OpenNode, document: string): Promise<void> {
   const running = readDocuments(await readRunningConfig(node));
   const kept = running.filter(({ name }) => name !== document);

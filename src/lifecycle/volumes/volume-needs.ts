@@ -1,4 +1,4 @@
-/** The needs of a node's volumes, from one observation: which of them are as declared, and which must be made, grown, or made anew. Pure. */
+/** Works out from an observation, without I/O, which of a node's volumes must be created, grown or recreated. */
 import { bothUnits } from '../../base/byte-size.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import {
@@ -14,13 +14,13 @@ import type { Step } from '../core/step/step.ts';
 
 export interface VolumeNeed {
   readonly volume: DeclaredVolume;
-  /** As it is now; absent when the node has none. */
+  /** The volume's current state; absent if it does not exist on the node. */
   readonly present?: ObservedVolume;
-  /** Only what a different volume would take; absent when the present one will do. */
+  /** The change that the existing volume needs, if any. */
   readonly change?: VolumeChange;
-  /** Disk that the selector takes; absent when it takes none, or several. */
+  /** The disk that the selector matches; absent if it matches none or several. */
   readonly disk?: string;
-  /** The volume exists, and its selector does not take its disk. Talos reads a selector only to create a volume. */
+  /** The volume exists on a disk that its selector does not match. Talos uses a selector only to create a volume. */
   readonly isOnOtherDisk?: true;
 }
 
@@ -45,13 +45,13 @@ export function volumeNeeds(
   });
 }
 
-/** Those that no longer have a document, with data on the disk. */
+/** The volumes that are no longer declared but still have data on disk. */
 export function leftVolumes(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly ObservedVolume[] {
   const ids = new Set(declared.map(({ id }) => id));
   return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => /^[urs]-/.test(id) && !ids.has(id));
 }
 
-/** `u-data on /dev/nvme0n1 (500.0 GB (465.7 GiB))`. */
+/** `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
 export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
   return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${bothUnits(BigInt(sizeBytes))}`}`;
 }
@@ -96,7 +96,7 @@ export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
   };
 }
 
-/** Whether a ready volume is what its document asks for: what can only be had by making it anew counts against it. */
+/** Returns the required change if a ready volume can match its document only by being recreated. */
 export function whyNotAsDeclared(
   present: ObservedVolume,
   wanted: WantedVolume,

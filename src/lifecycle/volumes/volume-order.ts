@@ -19,7 +19,7 @@ export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
   return ordered;
 }
 
-/** Keeps an order that the two steps already have. */
+/** Makes `second` wait for `first`, unless the two are already ordered either way. */
 function withOrder(steps: readonly Step[], first: string, second: string): readonly Step[] {
   const ancestors = ancestorsOf(steps);
   if (ancestors.get(first)?.has(second) === true || ancestors.get(second)?.has(first) === true) return steps;

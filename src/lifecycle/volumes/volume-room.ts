@@ -1,6 +1,6 @@
 /**
- * Whether a volume that is to be made, or made anew, finds room. Talos looks only after the old one is gone, which is too late for what was
- * on it; so it is asked here first. What a node does not tell speaks against nothing.
+ * Checks in advance that a new or recreated volume fits, since Talos checks only after the old data is deleted. The check passes if the node
+ * does not report its free space.
  */
 import { bothUnits } from '../../base/byte-size.ts';
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
@@ -8,7 +8,7 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import type { Step } from '../core/step/step.ts';
 import { wantedIn, type VolumeArguments, type VolumeNeed } from './volume-needs.ts';
 
-/** `earlier`: steps of the same plan that make other volumes of the node anew, and may take what is free now. */
+/** `earlier` holds the plan's steps that recreate other volumes, which may use up free space. */
 export function whyNoRoom(
   { volume, present, disk }: VolumeNeed,
   observed: NodeObservation,
@@ -28,7 +28,7 @@ export function whyNoRoom(
   return `it needs at least ${bothUnits(needed)}, and ${target} has ${bothUnits(room > 0n ? room : 0n)} free in one piece${without}`;
 }
 
-/** How much more of the disk another volume will have. */
+/** The additional bytes that another step's volume will occupy on the disk. */
 function growthOf(step: Step<VolumeArguments>, disk: string, observed: NodeObservation): bigint {
   if (step.node !== observed.node || 'blockedBy' in step.args) return 0n;
   const { id, minSizeBytes = 0n } = wantedIn(step);

@@ -1,6 +1,6 @@
 /**
- * Has one volume of one node empty. It is done when the volume is there, as declared and with nothing on it: a run that was killed is finished by
- * asking again, and what is empty is not wiped once more. (EPHEMERAL is never empty: it is wiped each time.)
+ * Empties one volume of one node, leaving it as declared. Rerunning the command finishes an interrupted wipe and skips an empty volume.
+ * EPHEMERAL is never empty, so it is wiped every time.
  */
 import { plural } from '../../base/plural.ts';
 import { nodeIn, valueOf, type ObservedVolume } from '../../observe/facts/observation.ts';
@@ -9,7 +9,7 @@ import type { Ending, Operation, RunParts } from '../core/runner/operation.ts';
 import { openNode, specOf } from '../core/step/change-node.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
 
-/** `volume`: `data`, `u-data`, `EPHEMERAL`. */
+/** `volume` is a name such as `data`, `u-data` or `EPHEMERAL`. */
 export function wipe({ node, volume }: { readonly node: string; readonly volume: string }): Operation<Found> {
   return {
     command: 'ichor wipe',
@@ -34,7 +34,7 @@ interface Found {
   readonly isEmpty: boolean;
 }
 
-/** Undefined where nothing can be listed: it is not mounted, has no file system, or the node does not answer. */
+/** Returns undefined if the volume is not mounted or has no file system, or the node does not answer. */
 async function filesOn(
   { tools: { reach } }: RunParts,
   name: string,
@@ -44,11 +44,11 @@ async function filesOn(
   if (volume?.phase !== 'ready' || volume.mountedAt === undefined) return undefined;
   const node = await openNode(name, { reach, signal });
   const files = await node?.session.listFiles(volume.mountedAt, node.options);
-  // ext4 is born with it.
+  // Every new ext4 file system has `lost+found`.
   return files?.filter(({ path }) => !path.endsWith('/lost+found'));
 }
 
-/** The current state of the volume on the node. */
+/** Builds the final message from the volume's current state. */
 async function endingOf(parts: RunParts, { node, id }: WipeTarget, signal: AbortSignal): Promise<Ending> {
   const request = { nodes: [node.name], facts: ['volumes'], kubernetes: false } as const;
   const seen = nodeIn(await parts.observer.observe(request, signal), node.name);

@@ -45,7 +45,7 @@ testJudge(rebootForConfig, args, [
     'Ready is what the kubelet said before the reboot',
     seen(secure('cp-1', RUNNING, NEW, VOTER, registered({ bootId: '1' }), boot('2'))),
     'pending',
-    'to speak up after the reboot',
+    'to report after the reboot',
   ],
   [
     'the cordon of Talos is still there',

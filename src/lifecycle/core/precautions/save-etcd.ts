@@ -1,4 +1,4 @@
-/** Saves etcd during a run. No other step does. */
+/** The only step that backs up etcd during a run. */
 import { MissingKeyError } from '../../../backup/missing-key.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { controlPlanes } from '../../../spec/model.ts';
@@ -14,11 +14,11 @@ import type { BackupOccasion } from '../step/traits.ts';
 
 export type SaveEtcdArguments = {
   occasion: BackupOccasion;
-  /** The nodes that are about to lose their data. Absent where etcd stays, and any member will do. */
+  /** The nodes that are about to lose their data. Absent if etcd survives, in which case any member will do. */
   holders?: Texts;
-  /** The consents of the plan say that a database which cannot be read is lost. */
+  /** The plan's consents already accept the loss of an unreadable database. */
   mayBeUnreadable?: true;
-  /** The file that this run then restores. Default: a new backup. */
+  /** The file to write, which this run then restores. Defaults to a new backup. */
   into?: string;
   /** The backup ends a rotation, which must not be repeated if only this step fails. */
   isLast?: true;
@@ -74,7 +74,7 @@ function writerFor(
   };
 }
 
-/** Rejects unless the newest data is saved, or a consent gives up each database that may be newer. */
+/** Rejects unless the newest data is saved or the user has waived the backup of each possibly newer database. */
 async function saveBeforeErasure(
   saving: DatabaseSaving,
   args: SaveEtcdArguments,

@@ -6,7 +6,7 @@ import type { ClusterStep } from '../step/step.ts';
 
 export const KEPT_SECRETS = 'kept Secrets';
 
-/** `isLastCopy`: after the wipe, neither a control plane nor an earlier run's file has them. */
+/** `isLastCopy` means that no control plane or previously saved file has the Secrets after the wipe. */
 export const saveKept = definePrecaution<ClusterStep<{ file: string; isLastCopy: boolean }>>({
   kind: 'save-kept-secrets',
   describe: ({ args }) => `save the Secrets of \`keep\` in ${args.file}`,

@@ -1,4 +1,4 @@
-/** Opens a node for pods again that an earlier run has cordoned: it was killed, or no API server answered any more. */
+/** Uncordons a node that an earlier run left cordoned because it was killed or lost the API. */
 import { CORDONED_BY, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
@@ -25,7 +25,7 @@ export const uncordon = defineStep<NodeStep>({
   action: { run },
 });
 
-/** Nodes are taken away only after that: a control plane that is cordoned keeps the others from going. */
+/** Uncordons run before any disruption, since a cordoned control plane blocks the disruption of the others. */
 export function planUncordons(draft: Draft, except: readonly string[] = []): void {
   const { cluster, observation } = draft.input;
   for (const { name } of cluster.nodes) {
@@ -33,8 +33,8 @@ export function planUncordons(draft: Draft, except: readonly string[] = []): voi
     if (seen === undefined || holder === undefined || except.includes(name)) continue;
     uncordon.add(draft, {
       node: name,
-      // Anybody may have written it.
-      because: `${visibleText(holder)} has cordoned it and did not take that back (annotation ${CORDONED_BY})`,
+      // `holder` is untrusted text from the cluster.
+      because: `${visibleText(holder)} has cordoned it and did not uncordon it (annotation ${CORDONED_BY})`,
       impact: 'live',
       facts: factDigests(draft, seen, []),
       waitingFor: `Node ${name} to be uncordoned`,

@@ -1,4 +1,4 @@
-/** Holds every operation against the state of the secrets bundle, so that no machine gets a secret that the cluster has replaced. */
+/** Checks every operation against the state of the secrets bundle, so that no machine gets a secret that the cluster has replaced. */
 import { isOutdated, outdatedSecrets, type SecretState } from '../../../observe/facts/bundle-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -41,7 +41,10 @@ export function operationGuard({ cluster, prunes }: RunParts, operation: Operati
   };
 }
 
-/** For `plan`, `status`, `doctor` and `watch`, which are never refused. With an outdated bundle the plan is empty, as `apply` would do nothing. */
+/**
+ * The guard for `plan`, `status`, `doctor` and `watch`, which never refuses. An outdated bundle empties the plan, since `apply` would do
+ * nothing.
+ */
 export function reportGuard(): BundleGuard {
   return {
     admit() {},
@@ -78,7 +81,7 @@ function outdatedOnControlPlanes(cluster: Cluster, { bundle }: Observation): rea
   );
 }
 
-/** Other changes stay allowed during a rotation, since they may be the repair that lets it finish. */
+/** Describes how the plan would break an unfinished rotation. Harmless changes stay allowed, since the rotation may need them to finish. */
 function harmToRotation(plan: Plan, operation: Operation, prunes: boolean): string | undefined {
   const joining =
     plan.steps.find((step) => traitsOf(step).enrollsMachine)?.node ??

@@ -1,4 +1,4 @@
-/** Problems that the drains of a plan will have: reported with the plan, before anything is disturbed. */
+/** Predicts problems with a plan's drains, so that they are reported before anything is disrupted. */
 import { messageOf } from '../../../base/errors.ts';
 import { guards } from '../../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
@@ -28,7 +28,7 @@ const WITHOUT_API: Finding = {
     'the Kubernetes API does not answer: no pod is evicted, and Ichor cannot tell which PersistentVolumeClaims lose their data',
 };
 
-/** The plan as it is where it takes no node away and wipes nothing. */
+/** Returns the plan unchanged if it disrupts no node and wipes nothing. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed'>,
   { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
@@ -48,7 +48,7 @@ export async function withDrainFindings(
     load = await readLoad(session, { signal });
   } catch (reason) {
     signal.throwIfAborted();
-    const what = nodes.length > 0 ? 'what a drain will meet' : 'which PersistentVolumeClaims lose their data';
+    const what = nodes.length > 0 ? 'what may block a drain' : 'which PersistentVolumeClaims lose their data';
     const message = `Ichor cannot tell ${what}: ${messageOf(reason)}`;
     return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'drain-unknown', message }] };
   }
@@ -83,7 +83,7 @@ export async function withDrainFindings(
   };
 }
 
-/** The cordons of a killed run are taken back before any drain begins. */
+/** Simulates the plan's uncordons, which run before any drain. */
 function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<Surroundings, 'manner'> {
   const { kubernetes } = observation;
   const freed = uncordon.among(steps).flatMap(({ node }) => registeredNode(node, observation) ?? []);
@@ -100,7 +100,7 @@ function opened(node: OpenNode): OpenNode {
   return { ...node, isOpen: true, isCordoned: false, taints: node.taints.filter(({ key }) => key !== CORDON.key) };
 }
 
-/** What cannot be read now is asked again before each node. */
+/** Read errors are ignored, since storage is checked again before each node. */
 async function storageFindings(
   objects: ObjectServer,
   confirmed: Confirmed,
@@ -113,7 +113,7 @@ async function storageFindings(
   return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];
 }
 
-/** The cluster does not have them now, so the preview of the drains does not meet them. */
+/** Warns about suspended budgets that the run restores first, which the drain preview cannot see. */
 function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: ReadonlySet<string>): readonly Finding[] {
   return suspendedBudgets
     .map(podName)
@@ -163,7 +163,7 @@ function findingsOf(
 
 const NAMED = 5;
 
-/** Nothing is evicted there, so that no budget is asked. */
+/** Reports the pods that stop with an undrained node. Without evictions, budgets are not enforced. */
 function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets }: ClusterLoad): readonly Finding[] {
   const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
   if (leaving.length === 0) return [];

@@ -1,4 +1,4 @@
-/** PersistentVolumeClaims whose data goes with a step: Talos knows a volume or a disk, and only Kubernetes knows whose data is on it. */
+/** Finds the PersistentVolumeClaims whose data a step destroys, by matching Talos' volumes and disks to Kubernetes' claims. */
 import { optional } from '../../../base/record.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
@@ -15,13 +15,13 @@ import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** The claims stay, and keep their pods from starting anywhere else. */
+/** A deleted node's claims remain, and keep their pods from starting elsewhere. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
   const warn = warningsOf(step.node ?? node, step.node ?? node);
   return [
     ...warn(
-      'volumes are on the machine that goes',
+      'these volumes are on the machine that is removed',
       withUsers(claimsOn(node, load), load),
       'Their pods wait for it. Restore the data, or delete the claims.',
     ),
@@ -40,7 +40,7 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
   const pathOf = (claim: string): string | undefined => load.claimPaths?.get(claim);
   const claims = claimsOn(node, load);
   const wiped = claims.filter((claim) => pathOf(claim) !== undefined && isWiped(pathOf(claim) ?? ''));
-  // A CSI driver does not tell where it keeps a volume.
+  // A CSI driver does not report a volume's path.
   const unknown = claims.filter((claim) => pathOf(claim) === undefined);
   const hint = 'Copy it first if you need it. The claims stay bound.';
   const warn = warningsOf(name, name);
@@ -81,7 +81,7 @@ function warningsOf(
         ];
 }
 
-/** Whether the step wipes what is at a path of the node: a folder or a device. */
+/** Returns a predicate that is true if the step wipes a given directory or device on the node. */
 function wipesOf(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const { volumes: ids = [], disks = [] } = traitsOf(step).wipes ?? {};
@@ -100,7 +100,7 @@ function wipesOf(step: Step, facts: NodeFacts | undefined): (path: string) => bo
   };
 }
 
-/** The volume that is mounted nearest above it. What else pods can write to, such as /opt, is an overlay on EPHEMERAL. */
+/** The volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
 function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
   if (path.startsWith('/dev/'))
     return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);

@@ -1,4 +1,4 @@
-/** An operation: a name and a pure plan. It has no guard of its own: the runner gives all of them the same. */
+/** An operation is a name and a pure planning function. The runner applies the same guards to all operations. */
 import type { ListedBackup } from '../../../backup/names.ts';
 import type { IchorError } from '../../../base/errors.ts';
 import type { Condition } from '../../../health/condition.ts';
@@ -21,49 +21,49 @@ import type { Step } from '../step/step.ts';
 import type { SavedFile, StepTools, VipDrill } from '../step/step-context.ts';
 import type { Assessment, Patience, Planned } from '../engine/assess.ts';
 
-/** `Facts`: what it reads besides the observation. */
+/** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
-  /** As the journal, the Lease and cordons name the run: `ichor reboot`. */
+  /** The run's name in the journal, the Lease and cordons: `ichor reboot`. */
   readonly command: string;
   /** The headline of its plan: `destroy the cluster`. Default: the goals of its steps. */
   readonly goal?: string;
   /** The node that the user has named. */
   readonly node?: string;
-  /** That node may be one that the file lacks. */
+  /** Allows `node` to be a machine that is not in the file. */
   readonly takesUnlisted?: true;
   /** How much of the file's configs reaches nodes. With `none` the secrets of features are not opened. */
   readonly sends: 'none' | 'parts' | 'configs' | 'configs-if-planned';
-  /** Where no Lease can be written: `runs` under this computer's lock alone, and says so. */
+  /** The behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
   readonly withoutLease: 'runs' | 'refused';
-  /** It also runs before the cluster has secrets. */
+  /** The operation can run before the cluster has secrets. */
   readonly runsWithoutSecrets?: true;
-  /** It is planned and run again until its plan is empty. */
+  /** The operation is replanned and rerun until its plan is empty. */
   readonly converges?: true;
   /** Reads further findings for the plan, once its steps are known. */
   readFindings?(parts: RunParts, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
-  /** Nobody watches the run: each of its plans is cut down to what `plan/unattended.ts` allows. */
+  /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
-  /** Whether this plan only prepares the next one, which is made when it has run. */
+  /** True if another round must be planned after this plan has run. */
   goesOn?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
   /** The file that the run restores. */
   readonly snapshot?: StepTools['snapshot'];
-  /** What an empty plan means. */
+  /** The final message if the plan is empty. */
   readonly idle?: string;
-  /** What to do after Ctrl-C or a deadline, where that is not simply to run it again. */
+  /** The hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
-  /** Changes nothing. */
+  /** Reads the operation's extra facts, without changing anything. */
   read?(parts: RunParts, input: PlanInput, signal: AbortSignal): Promise<Facts>;
-  /** Throws where it cannot be done. An empty plan means that it is done already. */
+  /** Throws if the operation is impossible. An empty plan means that it is done already. */
   plan(input: PlanInput, facts: Facts): Plan;
-  /** A sentence that belongs below the plan. */
+  /** A sentence to print below the plan. */
   note?(input: PlanInput, facts: Facts): string;
-  /** Starts a measurement that only reads, and runs beside the steps. */
+  /** Starts a read-only measurement that runs alongside the steps. */
   measure?(run: Run<Facts>): Promise<Measurement>;
-  /** Default: the engine runs the steps. A precaution never belongs here, where no plan would show it. */
+  /** Overrides how the steps are run. Never put a precaution here, because the plan would not show it. */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
-  /** When no step has failed. */
+  /** Produces the run's result. Called only if no step has failed. */
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
 
@@ -90,7 +90,7 @@ export interface RunParts extends Pick<
   readonly notes?: Notes | undefined;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
-  /** Records the settings of the file: before they are applied, and again when all of them are. */
+  /** Records the file's settings. Called before they are applied, and again afterwards. */
   readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
   /** Checks the health conditions until they are met or the time is over; emits them itself. */
   readonly verify: (patienceMs: number, signal: AbortSignal) => Promise<readonly Condition[]>;
@@ -102,25 +102,25 @@ export interface RunParts extends Pick<
   ) => Promise<Pick<Assessment, 'conditions' | 'causes'>>;
 }
 
-/** How a run talks to whoever has started it. */
+/** The caller's options and callbacks for a run. */
 export interface RunRequest {
-  /** In place of the operation's own. */
+  /** Overrides the operation's command name. */
   readonly command?: string;
   /** The Git commit of the cluster file, for the journal. */
   readonly commit?: string | undefined;
   /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
-  /** Gets each plan that is to be approved, that of each later stage of an upgrade, and one with optional consents before they are asked for. Throws to refuse it. */
+  /** Called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse the plan. */
   readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
-  /** Asks for consents of one kind that are missing; absent where nobody can answer. */
+  /** Prompts for missing consents of one kind; absent in non-interactive runs. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
   /** Asked before anything is changed, and again before a disruption of a node that was not in the first plan. */
   readonly approve?: (plan: Plan) => Promise<boolean>;
-  /** Whether to go on waiting for machines that may not come by themselves; absent where nobody can answer. */
+  /** Asks whether to keep waiting for stalled machines; absent in non-interactive runs. */
   readonly askToWait?: AskToWait;
   /** Called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
   readonly prepare?: (steps: readonly Step[], signal: AbortSignal) => Promise<void>;
-  /** Gets sentences about the run that belong to no step. */
+  /** Receives messages about the run that belong to no step. */
   readonly onNote?: (text: string) => void;
 }
 
@@ -136,7 +136,7 @@ export interface Run<Facts = unknown> extends Reading<Facts> {
   readonly parts: RunParts;
   readonly request: RunRequest;
   readonly engine: Engine;
-  /** Those of the plan that may be run now. */
+  /** The plan's steps that may run now. */
   readonly steps: readonly Step[];
   readonly progress: Progress;
   readonly signal: AbortSignal;
@@ -151,7 +151,7 @@ export interface Progress {
   /** What the health rules have found at the end of the run. */
   causes?: Assessment['causes'];
   vipDrill?: VipDrill;
-  /** Files that the run has written, also when it has failed later. */
+  /** Files that the run wrote, even if it failed later. */
   saved?: readonly SavedFile[];
 }
 
@@ -159,7 +159,7 @@ export interface Ending {
   readonly exit: RunExit;
   readonly message: string;
   readonly hint?: string;
-  /** The command that people run next. Default: that of the outcomes of the steps. */
+  /** The suggested next command. Defaults to the one from the steps' outcomes. */
   readonly next?: string;
   /** The error that has ended the run. */
   readonly error?: IchorError;

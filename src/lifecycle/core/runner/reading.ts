@@ -1,4 +1,4 @@
-/** From machines to the plan of an operation: observe, identify, refuse what is in conflict, plan, and compare the consents. Changes nothing. */
+/** Builds an operation's plan without changing anything: observes and identifies machines, refuses conflicts, plans, and matches consents. */
 import { recipesOf } from '../../../addons/recipes.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
@@ -58,7 +58,7 @@ export async function readOperation<Facts>(
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }
 
-/** All nodes are observed, whichever of them the plan will be for. So are members of etcd that the file lacks: they carry its quorum too. */
+/** Observes all nodes, whichever the plan targets, and any unlisted etcd members, which also count towards quorum. */
 async function survey(parts: RunParts, operation: Operation, signal: AbortSignal): Promise<PlanInput> {
   const { cluster, clock, rendered, images, tools, consents } = parts;
   const observe = (machines: readonly MachineSpec[]): Promise<Observation> =>
@@ -67,7 +67,7 @@ async function survey(parts: RunParts, operation: Operation, signal: AbortSignal
       signal,
     );
   const first = await observe(cluster.nodes);
-  // A change of the file waits until the file has them.
+  // A converging operation admits no unlisted members: its changes wait until the file lists them.
   const admitted = operation.converges ? [] : machinesToAdmit(cluster, operation, first);
   parts.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
@@ -128,7 +128,7 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
     });
 }
 
-/** The plan with all consents that it asks for, each with the word that gives it, and with a warning of each word that names nothing. */
+/** Adds all consents to the plan, each with the `--confirm` value that grants it, and warns about unknown values. */
 export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents): Plan {
   const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
   // A rebuild has listed the images of its later rounds already.
@@ -159,12 +159,12 @@ function rulesOf(input: PlanInput): InvariantInput {
   return { cluster: fleetOf(input), observation: input.observation, confirmed: input.confirmed ?? new Set() };
 }
 
-/** Why these steps of the plan may not be run. */
+/** The invariants that these steps would violate. */
 export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
   return violationsOf(steps, rulesOf(input), plan.consents);
 }
 
-/** For a dry run: with the reasons for which the real one would be refused, or would wait. */
+/** Adds findings to a dry run's plan that explain why a real run would be refused or would wait. */
 export function withRefusals(reading: Reading): Plan {
   const { plan, input } = reading;
   // Several steps may need the same consent.

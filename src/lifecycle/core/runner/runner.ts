@@ -1,6 +1,6 @@
 /**
- * Runs any operation: read, show the plan, ask for consents and approval, act, and for one that converges all that again until nothing is left
- * to do. Nothing is changed in any other way, and nothing is remembered from one run to the next.
+ * Runs an operation: observes, shows the plan, asks for consents and approval, and acts. A converging operation repeats this until nothing is
+ * left. All changes go through the runner, which keeps no state between runs.
  */
 import { BusyError, ERROR_CODES, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
@@ -17,15 +17,15 @@ import type { Ending, Operation, Progress, Reading, Run, RunParts, RunRequest, R
 import { readOperation, violationsIn } from './reading.ts';
 import { needsLease, whyNoLease } from '../engine/run-lease.ts';
 
-/** Each round ends with another observation; facts that a machine only tells after it was reached are handled in the next. */
+/** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
-/** Rounds in which everything was done already, because a node answered slowly when the plan was made. They are no sign of an error. */
+/** A separate limit for harmless rounds whose steps were all done already, because a node answered slowly during planning. */
 const MAX_IDLE_ROUNDS = 20;
 const IDLE_PAUSE_MS = 1_000;
-/** Before the rounds of an operation itself: to wait for machines, and to wipe them. */
+/** Extra rounds for an operation that first waits for machines and wipes them. */
 const PREPARING_ROUNDS = 3;
 
-/** Never rejects: how a run ends is its result, and the last event. */
+/** Never rejects: the outcome is returned, and emitted as the last event. */
 export async function runOperation(
   parts: RunParts,
   operation: Operation,
@@ -61,7 +61,7 @@ export async function runOperation(
 
 interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
   readonly operation: Operation;
-  /** Ids of steps. */
+  /** The ids of the approved steps. */
   readonly approved: Set<string>;
   /** Consents for which the user was asked. */
   readonly asked: Set<string>;
@@ -129,7 +129,7 @@ async function readWithOffers(session: Session): Promise<Reading> {
   }
 }
 
-/** The consents that are still to be asked for, those that make one question together. */
+/** The consents still to ask for, grouped into one prompt per key. */
 function missing(
   { parts, asked }: Session,
   { plan }: Reading,
@@ -159,7 +159,7 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
       hint: 'Give the same `--confirm`, `--node` and `--prune` as `ichor plan` had. If they are the same, make and review a new plan.',
     });
   if (plan.steps.length === 0) return [];
-  // A machine that was kept serves nothing of this cluster, but its reboot may still matter to somebody.
+  // Any reboot needs approval: a kept machine serves nothing in this cluster, but may still matter to someone.
   const isGrave = (step: Step): boolean =>
     isDisruption(step, input.observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
   const fresh = plan.steps.filter((step) => isGrave(step) && !approved.has(step.id));
@@ -172,13 +172,13 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
   if (isFirst) tellOfLease(request, reading);
   if (needsApproval && (await request.approve?.(plan)) === false)
     throw new IchorError('refused', 'the plan was not approved', {
-      hint: isFirst ? 'Nothing was changed.' : 'What the earlier plan said is done.',
+      hint: isFirst ? 'Nothing was changed.' : 'The steps of the earlier plan are done.',
     });
   for (const step of steps) approved.add(step.id);
   return steps;
 }
 
-/** A plan that was reviewed elsewhere must not disrupt more nodes than it listed: only steps that wait for none of the new ones may run. */
+/** A reviewed plan must not disrupt additional nodes, so drop the new disruptive steps and their dependents. */
 function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly Step[] {
   const barred = new Set(fresh.map((step) => step.id));
   for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
@@ -191,7 +191,7 @@ function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly 
   throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
 }
 
-/** Nobody is asked for a consent to a plan that is refused in any case. */
+/** Prompts for missing consents only if nothing else would refuse the plan. */
 async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
   if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
     for (const group of missing(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
@@ -200,7 +200,7 @@ async function refuseViolations(session: Session, reading: Reading, steps: reado
   if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
 }
 
-/** Warns before the approval. A cluster that does not exist yet has no other run to fear. */
+/** Warns before approval if the run cannot take the Lease, unless the cluster does not exist yet. */
 function tellOfLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
   const why = whyNoLease(observation);
   if (why !== undefined && observation.nodes.some(({ reached }) => reached.kind === 'secure'))

@@ -1,4 +1,7 @@
-/** What a step waits for before it takes a node away: more than the majority that the invariants ask for. An etcd with a member missing is mended first. */
+/**
+ * Makes a disruptive step wait until every control plane is a healthy voter. This is stricter than the quorum invariant, so that a degraded
+ * etcd is repaired first.
+ */
 import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
 import type { NodeObservation, Observation } from '../../../observe/facts/observation.ts';
 import type { Admission } from './step-kind.ts';

@@ -12,13 +12,13 @@ export interface OpenNode {
   readonly name: string;
   readonly session: TalosNodeSession;
   readonly reached: OpenConnection['reached'];
-  /** For the calls of `session`: they end with the run. */
+  /** Call options for `session` that abort with the run. */
   readonly options: CallOptions & { readonly signal: AbortSignal };
 }
 
 type Mode = OpenConnection['reached']['kind'];
 
-/** Undefined when it does not answer, or not in this mode. */
+/** Returns undefined unless the node answers in the given mode. */
 export async function openNode(
   name: string,
   { reach, signal }: Pick<StepTools, 'reach'> & { readonly signal: AbortSignal },
@@ -30,13 +30,13 @@ export async function openNode(
 }
 
 export interface ChangeOptions {
-  /** `secure` when absent: the node runs its config. */
+  /** Defaults to `secure`, the mode of a configured node. */
   readonly mode?: Mode;
-  /** The call reboots the node or changes its certificates: its connection is closed, and the next look makes a new one. */
+  /** Set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
   readonly goesAway?: boolean;
 }
 
-/** Does `task` with the node. A task that returns nothing was accepted. */
+/** Runs `task` on the node. A task that returns nothing counts as accepted. */
 export async function changeNode(
   { node: name = '' }: { readonly node?: string },
   context: StepContext,
@@ -49,10 +49,10 @@ export async function changeNode(
   try {
     return (await task(node)) ?? { kind: 'accepted' };
   } catch (reason) {
-    // `bootstrap is not available yet`, `time is not in sync yet`; another change is running.
+    // Retry on `bootstrap is not available yet`, on `time is not in sync yet`, and while another change is running.
     if (isTalosError(reason, 'not-available-yet', 'in-progress'))
       return { kind: 'retry', why: `${name}: ${reason.message}` };
-    // A session from before the node took its config: its API wants the cluster's certificates now.
+    // The node was configured after this session opened, and now requires the cluster's certificates.
     if (mode === 'maintenance' && isTalosError(reason, 'permission-denied', 'certificate-required'))
       return { kind: 'retry', why: `${name} to be seen with its config` };
     throw reason;
@@ -73,7 +73,7 @@ export function renderedConfig({ rendered }: Pick<StepTools, 'rendered'>, name: 
   throw new IchorError('internal', `the config of ${name} was not rendered`);
 }
 
-/** The `run` of a step that does `task` with its own node. */
+/** Builds a step's `run` function from a task on its own node. */
 export function onNode<S extends { readonly node: string }>(
   task: (step: S, context: StepContext, node: OpenNode) => Promise<ActionOutcome | void>,
   options?: ChangeOptions,

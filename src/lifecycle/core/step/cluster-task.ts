@@ -1,4 +1,4 @@
-/** A step about the whole cluster whose effect no fact of a node shows. Its action checks the effect itself, and may be repeated at any time. */
+/** Defines a cluster-wide step whose effect is not visible in node facts. Its action must be idempotent and verify its own effect. */
 import type { StepContext } from './step-context.ts';
 import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
 import { lateParts } from '../../../observe/facts/not-in-effect.ts';
@@ -10,22 +10,22 @@ import { IchorError } from '../../../base/errors.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { Traits } from './traits.ts';
 
-/** `secrets`: the ids of the rotations that it belongs to. */
+/** `secrets` holds the ids of the rotations that the step belongs to. */
 export type TaskStep = ClusterStep<{ secrets: Texts }>;
 
 export interface ClusterTask {
   readonly kind: string;
   readonly does: string;
   readonly evidence: string;
-  /** What to do when it does not end. */
+  /** The hint shown if the task times out. */
   readonly hint?: string;
   readonly deadlineMs?: number;
-  /** It waits until every control plane runs with its present config, and the API answers. */
+  /** The task first waits until every control plane runs its current config and the API answers. */
   readonly needsApi?: true;
   readonly traits?: Traits;
-  /** Default: its line in a plan is `does`. */
+  /** Overrides the task's line in a plan, which defaults to `does`. */
   readonly outcome?: Outcome;
-  /** Resolves with what it still waits for, or with nothing once the effect was seen. */
+  /** Resolves with a wait reason, or with nothing once the effect is confirmed. */
   run(secrets: Texts, context: StepContext): Promise<string | void>;
 }
 

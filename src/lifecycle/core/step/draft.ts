@@ -1,4 +1,4 @@
-/** A plan in the making: gives sketches of steps their ids, reasons and digests, and knows which steps there are already. */
+/** A plan under construction. Collects steps and fills in their ids, reasons and digests. */
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
 import { valueOf, type FactName, type NodeObservation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
@@ -21,7 +21,7 @@ export interface Draft {
   readonly steps: Step[];
   readonly differences: NodeDifference[];
   readonly findings: Finding[];
-  /** Those that shape the plan. The consents that single steps need follow from their traits. */
+  /** The consents that shape the plan. A step's own consents are derived from its traits. */
   readonly consents: Consent[];
 }
 
@@ -30,14 +30,14 @@ export function draftOf(input: PlanInput): Draft {
   return { input, inventory, barred: new Set(), steps: [], differences: [], findings: [], consents: [] };
 }
 
-/** Notes the consent in the plan, and tells whether it is given. */
+/** Records the consent in the plan, and returns true if it was given. */
 export function asks({ input, consents }: Draft, consent: Consent): boolean {
   const isGiven = input.confirmed?.has(wordOf(consent)) === true;
   if (isGiven || consent.need !== 'override') consents.push(consent);
   return isGiven;
 }
 
-/** An optional consent about a node. */
+/** Records an optional consent for a node, and returns true if it was given. */
 export function offers(draft: Draft, action: ConsentAction, node: string, loss: string): boolean {
   return asks(draft, { action, subject: node, node, loss, need: 'optional' });
 }
@@ -46,7 +46,7 @@ export function fleetOf({ cluster, admitted = [] }: PlanInput): Fleet {
   return { name: cluster.name, limits: cluster.limits, nodes: [...cluster.nodes, ...admitted] };
 }
 
-/** What a planner says about a step. Arguments that are undefined are left out. */
+/** The fields of a step that a planner supplies. Undefined arguments are dropped. */
 export type Sketch<S extends Step> = Outline &
   Pick<S, 'node'> &
   ({} extends S['args'] ? { readonly args?: Loose<S['args']> } : { readonly args: Loose<S['args']> });
@@ -54,7 +54,7 @@ export type Sketch<S extends Step> = Outline &
 type Loose<Args> = { [Key in keyof Args]: {} extends Pick<Args, Key> ? Args[Key] | undefined : Args[Key] };
 
 interface Outline {
-  /** Tells steps of one kind on one node apart: `u-data`. */
+  /** Distinguishes steps of the same kind on the same node: `u-data`. */
   readonly item?: string;
 
   readonly because: string;
@@ -88,7 +88,7 @@ export function finish(
   };
 }
 
-/** Those of the ids that are steps of this plan: what is done already need not be waited for. */
+/** Keeps the ids that are steps of this plan, since finished work need not be waited for. */
 export function planned(draft: Draft, ids: readonly string[]): readonly string[] {
   return ids.filter((id) => wasPlanned(draft, id));
 }
@@ -97,7 +97,7 @@ export function wasPlanned(draft: Draft, id: string): boolean {
   return draft.steps.some((step) => step.id === id);
 }
 
-/** Empty where none was rendered. */
+/** The node's rendered config, or an empty string if there is none. */
 export function configOf({ input }: Draft, node: string): string {
   return input.rendered.get(node)?.config ?? '';
 }
@@ -125,7 +125,7 @@ export interface PlanInput {
   readonly observation: Observation;
   readonly now: number;
   readonly digest: Digest;
-  /** Machines that the file lacks, and that the observation has. */
+  /** Observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
   /** The secrets were made for this run, so no machine has been a node of this cluster. */
@@ -135,12 +135,12 @@ export interface PlanInput {
 export interface NodeDifference {
   readonly node: string;
   readonly differences: readonly ConfigDifference[];
-  /** Why it is not a step. */
+  /** Why no step resolves these differences. */
   readonly why: string;
   /** Both configs have the same effect: the difference is shown but does not count. */
   readonly isInert?: true;
-  /** The node had it before the file was first applied, and the file does not mention it: told, and no drift. */
+  /** The setting predates the first apply and is not in the file. It is reported but does not count as drift. */
   readonly wasFound?: true;
-  /** The node's config is right, and the node does not run it: `from` is the value that runs. */
+  /** The node's config is right but not in effect; `from` is the running value. */
   readonly isNotInEffect?: true;
 }

@@ -1,6 +1,6 @@
 /**
- * How long things take, as operators have measured it (machines, Talos and the API 5–10 minutes, a CNI 2–3): what a
- * plan adds up and a wait shows as its expected end. Estimates only; no step ends by them.
+ * Duration estimates for plans and progress displays, based on operators' measurements (5–10 minutes for machines, Talos and the API; 2–3 for
+ * a CNI). They are never used as timeouts.
  */
 import type { Step } from './step.ts';
 import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
@@ -15,9 +15,9 @@ export const ESTIMATES_MS = {
   reachMetal: 4 * MINUTE,
   reachVirtual: 1 * MINUTE,
   apply: 5_000,
-  /** A kubelet or a static pod that starts anew. */
+  /** Restarting a kubelet or a static pod. */
   restart: 30_000,
-  /** The images of a Kubernetes release; nodes pull side by side. */
+  /** Pulling a Kubernetes release's images, on all nodes in parallel. */
   pullKubernetes: 60_000,
   /** Pulling the installer, writing the disk, rebooting. A server's firmware takes most of it. */
   installMetal: 5 * MINUTE,
@@ -36,14 +36,14 @@ export const ESTIMATES_MS = {
   joinEtcd: 45_000,
   kubernetesApi: 90_000,
   nodeReady: 60_000,
-  /** Images pulled by every node, agents up, CoreDNS after them. */
+  /** Pulling images on every node, starting the agents, then starting CoreDNS. */
   installAddon: 150_000,
   removeAddon: 30_000,
   tryAddon: 30_000,
   /** Partition, file system, mount. */
   volumeReady: 10_000,
   remakeVolume: 30_000,
-  /** Drain, reset, reboot, images pulled anew, a place in etcd. */
+  /** Draining, resetting, rebooting, pulling images again and rejoining etcd. */
   relayout: 6 * MINUTE,
 } as const;
 

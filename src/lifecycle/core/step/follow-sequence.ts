@@ -1,13 +1,13 @@
 /**
- * Follows a sequence that a node was asked for until its API goes. Why one failed is said once, in these events: Talos then reboots the node as
- * it was, and knows nothing of it afterwards.
+ * Follows a Talos sequence's events until the node's API goes down. They are the only record of a failure, since Talos then reboots the node
+ * unchanged.
  */
 import { IchorError } from '../../../base/errors.ts';
 import type { TalosNodeSession } from '../../../talos-api/port.ts';
 import type { OpenNode } from './change-node.ts';
 
 export interface AskedSequence {
-  /** `upgrade` */
+  /** The sequence's name, such as `upgrade`. */
   readonly name: string;
   readonly actorId: string;
 }
@@ -28,7 +28,7 @@ async function failureIn(session: TalosNodeSession, actorId: string, signal: Abo
     for await (const { payload } of session.events({ tailEvents: -1, actorId }, { signal }))
       if (payload.kind === 'sequence' && payload.error?.code === 'fatal') return payload.error.message;
   } catch {
-    // The node went down, or the connection broke: what became of it is looked at next.
+    // The node went down or the connection broke. The next observation shows the result.
     signal.throwIfAborted();
   }
   return undefined;

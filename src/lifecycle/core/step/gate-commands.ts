@@ -1,6 +1,6 @@
 /**
- * The commands that a gate runs before a node goes and after it is back. The Node records the gate before its first command starts, so any later run
- * can run the second one. A command may therefore run twice, and `after` may follow a `before` that failed.
+ * Runs a gate's commands before and after a node's disruption. The gate is recorded on the Node before `before` starts, so that any later run
+ * can run `after`. A command may therefore run twice, and `after` may follow a failed `before`.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { dueCommands, noteCommands } from '../../../kubernetes/gates/due-gates.ts';
@@ -11,17 +11,17 @@ import type { GateCommands, StepTools } from './step-context.ts';
 
 export interface GatedNode extends Pick<StepTools, 'gateCommands' | 'confirmed'> {
   readonly objects: ObjectServer;
-  /** In the file. */
+  /** The node's name in the file. */
   readonly node: string;
-  /** Of its Node. */
+  /** The node's name in Kubernetes. */
   readonly registeredAs: string;
-  /** Gates that this run has begun. They count also when the Node was replaced meanwhile. */
+  /** The gates that this run has begun, remembered in case the Node is replaced. */
   readonly begun?: Set<string>;
   readonly signal: AbortSignal;
   report(message: string): void;
 }
 
-/** In the order of the file. Throws when one fails: the node must not go. */
+/** Runs the `before` commands in file order. Throws if one fails, so that the node is not disrupted. */
 export async function runBefore(gated: GatedNode): Promise<void> {
   const { gateCommands = [], objects, node, registeredAs, begun, signal } = gated;
   for (const gate of gateCommands) {
@@ -38,13 +38,13 @@ export async function runBefore(gated: GatedNode): Promise<void> {
   }
 }
 
-/** Those that are due, the last one first. Resolves with the reason when one fails; it stays due. */
+/** Runs the due `after` commands in reverse order. If one fails, it stays due and the reason is returned. */
 export async function runAfter(gated: GatedNode): Promise<string | undefined> {
   const { gateCommands = [], objects, node, registeredAs, begun, report, signal } = gated;
   const due = [...new Set([...(await dueCommands(objects, registeredAs, { signal })), ...(begun ?? [])])];
   for (let name = due.pop(); name !== undefined; name = due.pop()) {
     const gate = gateCommands.find((one) => one.name === name && one.after !== undefined);
-    // Anybody may have written the name. It only selects among the commands of the file.
+    // The recorded name is untrusted, and is used only to select one of the file's commands.
     if (gate === undefined)
       report(
         `the file has no \`after\` for the gate ${visibleText(name)} any more: undo its \`before\` for ${node} yourself`,
@@ -57,7 +57,7 @@ export async function runAfter(gated: GatedNode): Promise<string | undefined> {
   return undefined;
 }
 
-/** A skipped gate still runs its command: skipping means that the gate holds nothing up. */
+/** A skipped gate still runs its command, but a failure does not block the run. */
 async function run(
   gate: GateCommands,
   when: 'before' | 'after',

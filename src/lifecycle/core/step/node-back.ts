@@ -1,4 +1,4 @@
-/** Whether a node that was away has its place again: etcd, Kubernetes, and pods may be put on it. */
+/** Checks that a disrupted node has recovered: it is back in etcd and Kubernetes, and is schedulable. */
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { isOfBoot } from '../../../observe/facts/kubernetes.ts';
 import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
@@ -6,17 +6,17 @@ import { etcdText, isVoter, readyWait } from '../../../observe/facts/node-state.
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 
-/** The state that it had before, and must have again. */
+/** The node's state before the disruption, which it must reach again. */
 export interface NodePlace {
   readonly isVoter: boolean;
-  /** Its Node is Ready, or waits for nothing but a CNI where the cluster has none. */
+  /** The Node is Ready, or lacks only a CNI in a cluster without one. */
   readonly isReady: boolean;
   readonly mayWaitForCni: boolean;
-  /** It was cordoned before: that stays. */
+  /** The node was already cordoned, and stays cordoned. */
   readonly isCordoned: boolean;
 }
 
-/** Undefined when it has its place. */
+/** Returns undefined once the node has recovered. */
 export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement | undefined {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
@@ -27,9 +27,9 @@ export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement |
   if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return pending(readyWait(node));
   const bootId = valueOf(node.facts.bootId);
   if (bootId !== undefined && kubernetes.bootId !== undefined && !isOfBoot(kubernetes, bootId))
-    return pending(`the kubelet of ${node.node} to speak up after the reboot`);
+    return pending(`the kubelet of ${node.node} to report after the reboot`);
   if (!stage.ready && !waitsForCni) return pending(`Talos on ${node.node} to be ready`);
-  // Ichor's own cordon is taken back when all else is well.
+  // Ignore Ichor's own cordon, which is removed last.
   if (kubernetes.schedulable || kubernetes.cordonedBy !== undefined || place.isCordoned) return undefined;
   return pending(
     `Node ${node.node} to be uncordoned`,
@@ -50,12 +50,12 @@ export function placeArguments(
     role,
     // With `cni: none` a Node may wait for a CNI afterwards, unless one runs there already.
     cni: registered?.ready === true && network.cni.kind === 'none' ? 'runs' : network.cni.kind,
-    // A cordon of somebody else stays.
+    // Someone else's cordon is preserved.
     cordoned: registered?.schedulable === false && registered.cordonedBy === undefined,
   };
 }
 
-/** Undefined when it has everything that a healthy node has. */
+/** Returns undefined once the node is fully healthy for its role. */
 export function awaitHealthyPlace({ args }: Step<PlaceArguments>, node: NodeObservation): Judgement | undefined {
   return awaitPlace(node, {
     isVoter: args.role === 'controlplane',
@@ -74,6 +74,6 @@ export function cameUpWithoutConfig(node: string): Judgement {
   };
 }
 
-/** The entries that wipe the disk stand beside the good ones, and carry the same version. */
+/** The boot menu lists entries that wipe the disk next to the normal ones, with the same version. */
 export const BOOT_MENU =
   'In its boot menu, take the entry with only a Talos version; after an upgrade there are two. Never take one that says "Reset": it wipes the node.';

@@ -1,4 +1,4 @@
-/** A finding about one node, with the place in the file that declares it. */
+/** Builds a finding about one node, with the node's position in the file. */
 import type { Finding } from '../../../spec/finding.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 
@@ -7,7 +7,7 @@ export function about(node: NodeSpec, remark: Pick<Finding, 'severity' | 'rule' 
   return { ...remark, node: node.name, ...(where === undefined ? {} : { where }) };
 }
 
-/** Names of the nodes for which nothing may be planned: not ours, not the machine that is meant, or sure to be lost by its config. */
+/** The nodes that get no steps because of an error finding, such as a foreign machine, a wrong identity or a config that would break them. */
 export function barredNodes(findings: readonly Finding[]): ReadonlySet<string> {
   return new Set(
     findings.flatMap((finding) => (finding.severity === 'error' && finding.node !== undefined ? [finding.node] : [])),

@@ -1,6 +1,6 @@
 /**
- * The one way in which steps reboot, shut down and reset a node. Where Talos cannot do that, a person is asked to, and the step waits
- * for the same effect as after the call.
+ * All steps reboot, shut down and reset nodes through this module. If Talos cannot do it, the user is asked to, and the step waits for the
+ * same effect.
  */
 import { isContainer } from '../../../catalog/platforms.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
@@ -24,7 +24,7 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
   const { session, options } = node;
   const seen = nodeIn(context.observation, node.name);
   const vm = seen && valueOf(seen.facts.virtualMachine);
-  // HA would start a VM again that switches itself off.
+  // Shut down through Proxmox, since its HA manager would restart a VM that powers itself off.
   if (request.kind === 'shutdown' && vm?.kind === 'there' && vm.isHaManaged === true)
     await machinesOf(context).power(specOf(context, node.name), 'shutdown', context);
   else if (request.kind === 'reboot')
@@ -32,7 +32,7 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
       { mode: request.isPowerCycle === true ? 'powercycle' : rebootModeOf(context, node.name) },
       options,
     );
-  // `force` leaves out only this: Talos' own drain, which kills pods after a minute.
+  // `force` skips only Talos' own drain, which kills pods after a minute.
   else if (request.kind === 'shutdown') await session.shutdown({ force: true }, options);
   else await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
   return { kind: 'accepted' };
@@ -42,7 +42,7 @@ export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): 
   return rebootMode ?? reach.machines().find(({ name }) => name === node)?.rebootMode ?? 'default';
 }
 
-/** Talos refuses Reboot and Shutdown in a container. It takes a Reset there, but only stops: no wipe, and etcd keeps the member. */
+/** In a container Talos refuses Reboot and Shutdown. It accepts Reset but only stops, without wiping or leaving etcd. */
 async function askPerson(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
   const { name, session, options } = node;
   if (request.kind === 'reboot') return byHand({ action: 'restart', wipe: [] }, `restart the container of ${name}`);
@@ -53,12 +53,12 @@ async function askPerson(node: OpenNode, context: StepContext, request: PowerReq
   const wipe = partitions.map(({ label }) => label);
   const emptied = `stop the container of ${name}, empty ${wipe.map((id) => FOLDERS[id] ?? id).join(' and ')} in its volumes`;
   if (!reboot) return byHand({ action: 'stop', wipe }, `${emptied}, and leave it stopped`);
-  // Talos takes a config from there when STATE has none.
+  // Talos reads a config from USERDATA if STATE has none.
   const start = wipe.includes('STATE') ? 'start it again without USERDATA' : 'start it again';
   return byHand({ action: 'restart', wipe }, `${emptied}, and ${start}`);
 }
 
-/** Where a container has Talos' volumes. */
+/** The paths of Talos' volumes inside a container. */
 const FOLDERS: Readonly<Record<string, string>> = { STATE: '/system/state', EPHEMERAL: '/var' };
 
 function byHand(task: ManualTask, instruction: string): ActionOutcome {
@@ -69,7 +69,7 @@ export function rebootNode(step: NodeStep, context: StepContext): Promise<Action
   return changeNode(step, context, (node) => rebootCleared(node, context), { goesAway: true });
 }
 
-/** Its pods have moved before. */
+/** Drains the node, then reboots it. */
 export async function rebootCleared(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
   const clearing = await context.clearNode();
   return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });

@@ -1,28 +1,34 @@
-/** What a step means to an operator. The plan on the screen is made of these, and knows no kind of step by its name. */
+/** Describes a step's effect for the operator. The plan display uses only these outcomes, never step kinds. */
 import type { Texts } from './step.ts';
 
-/** Every part is optional; `outcomeOf` fills in defaults. Leave the node's name out: nodes with the same outcomes share a line. */
+/** All fields are optional; `outcomeOf` fills in defaults. Omit the node's name, so that nodes with equal outcomes share a line. */
 export interface Outcome {
   /**
    * Short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. Empty for a step that only waits or
    * prepares. Default: `describe` without the node's name; nothing for a step without an action.
    */
   readonly does?: Texts;
-  /** The mark of its line: `+`, `~`, `^` or `-`. Default: `remove` where it leaves the cluster, `upgrade` by its impact, else `change`. */
+  /**
+   * Selects the line's marker: `+`, `~`, `^` or `-`. Defaults to `remove` if the node leaves the cluster, `upgrade` for that impact, and
+   * otherwise `change`.
+   */
   readonly change?: 'add' | 'change' | 'upgrade' | 'remove';
-  /** Its share of the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal ones are printed once; `NODES` stands for their nodes. */
+  /** Text for the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with `NODES` replaced by their nodes. */
   readonly goal?: string | undefined;
   /** Changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
-  /** A fact about this node alone, such as the model of its disk. It follows `does` in brackets, unless the plan would get long by it. */
+  /** A node-specific fact, such as the disk model. Shown in brackets after `does`, unless that makes the plan too long. */
   readonly detail?: string | undefined;
-  /** It belongs on the line of the cluster, although it runs on a node. */
+  /** Shows the outcome on the cluster's line, although the step runs on a node. */
   readonly isOfCluster?: boolean;
-  /** Data that is lost. Default: that of the trait `destroys`. */
+  /** The data that is lost. Defaults to the `destroys` trait. */
   readonly erases?: Texts | undefined;
-  /** What cannot be undone, besides erased data: `the old CA is no longer trusted`. */
+  /** An irreversible effect other than data loss: `the old CA is no longer trusted`. */
   readonly irreversible?: string | undefined;
-  /** What is unavailable, and for how long: `the VIP, for a few seconds` (with `NODES` as above). Default: the node for the step's estimate, if the step takes it down. */
+  /**
+   * The outage and its duration: `the VIP, for a few seconds`. May use `NODES`. If the step takes its node down, defaults to that node and the
+   * step's estimate.
+   */
   readonly unavailable?: string | false | undefined;
   /** A precaution that is taken first: `an etcd backup`. */
   readonly before?: string | undefined;
@@ -30,7 +36,7 @@ export interface Outcome {
   readonly next?: string | undefined;
 }
 
-/** For a step that only waits, or only prepares another one. */
+/** The outcome of a step that only waits or prepares another step. */
 export const NO_OUTCOME: Outcome = { does: [] };
 
 /** `reboot w-1` becomes `reboot`, and `defragment etcd on cp-1` becomes `defragment etcd`. */

@@ -1,9 +1,9 @@
-/** Keeps a setting that the first node accepts without effect from the other nodes. */
+/** Stops a rollout if a node accepts a setting that then has no effect. */
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { describeIneffective } from '../../../observe/read-back/compare.ts';
 import type { Judgement } from './step-kind.ts';
 
-/** Waits for the settings that the step has sent. One that was without effect before the call does not hold the step up. */
+/** Waits for the step's settings to take effect, ignoring settings that were ineffective before the call. */
 export function awaitReadBacks(
   { node, facts }: NodeObservation,
   before: Observation | undefined,

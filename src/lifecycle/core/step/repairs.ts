@@ -1,6 +1,6 @@
 /**
- * Which changes may repair a node. A change waits until the cluster is healthy, but a repair must not wait for the component that it repairs: it needs
- * neither the Kubernetes API nor a whole etcd. The quorum check applies to it as to any other step.
+ * Decides which changes count as repairs. An ordinary change waits for a healthy cluster, but a repair needs neither the Kubernetes API nor a
+ * fully healthy etcd. The quorum check still applies.
  */
 import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
@@ -14,7 +14,7 @@ export function takesChanges({ facts }: NodeObservation): boolean {
   return ['running', 'booting'].includes(valueOf(facts.stage)?.stage ?? '');
 }
 
-/** Whether the node shows a fault that this difference may be the cause of. */
+/** True if this difference may be causing a fault on the node. */
 export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDifference): boolean {
   const { stage, mayFallBack } = observed.facts;
   // A reboot would undo an upgrade that is in its first boot.
@@ -31,7 +31,7 @@ export function isRepair(step: Step): boolean {
   return traitsOf(step).repairs === true;
 }
 
-/** A cordon, an eviction and a Lease are writes. */
+/** True if Kubernetes accepts writes, which cordons, evictions and the Lease need. */
 export function takesWrites(observation: Observation): boolean {
   return observation.kubernetes.kind === 'read' && etcdAlarms(observation).length === 0;
 }

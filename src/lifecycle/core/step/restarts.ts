@@ -1,4 +1,4 @@
-/** When services and static pods work again after a change, by what they report themselves. */
+/** Judges from their own status whether services and static pods work again after a change. */
 import { shellWord } from '../../../base/shell-word.ts';
 import {
   nodeIn,
@@ -10,24 +10,24 @@ import {
 import { lateParts } from '../../../observe/facts/not-in-effect.ts';
 import { faulty, pending, type Judgement } from './step-kind.ts';
 
-/** What `judgeRestarts` needs. */
+/** The facts that `judgeRestarts` needs. */
 export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'apiServer', 'services'];
 
-/** An API server that passes `/readyz` once may end a moment later, and Talos restarts a failed service after 5 s. */
+/** How long a component must stay up: an API server may exit just after passing `/readyz`, and Talos restarts a failed service after 5 s. */
 const STEADY_MS = 6_000;
-/** For an API server that cannot be asked from here: one with a bad argument has ended by then. */
+/** The longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits within this time. */
 const BLIND_MS = 30_000;
 
 export interface Restarts {
-  /** The parts that the change may restart. */
+  /** The components that the change may restart. */
   readonly parts: readonly string[];
   /** The observation before this run's call. */
   readonly before: Observation | undefined;
-  /** What the step has done besides, as the beginning of its evidence. */
+  /** The step's own evidence, to which the restarts are appended. */
   readonly evidence: string;
 }
 
-/** Done when all parts run with the present config, and keep running. The evidence names only the restarts that were seen. */
+/** Done when all components run stably with the current config. The evidence lists only observed restarts. */
 export function judgeRestarts(node: NodeObservation, { parts, before, evidence }: Restarts): Judgement {
   const { notInEffect, apiServer, starts, services } = node.facts;
   if (notInEffect.kind === 'unread') return pending(`${node.node} to report what is in effect (${notInEffect.why})`);

@@ -1,4 +1,4 @@
-/** What the steps of a rotation get besides the usual tools: the secrets, and the bundle file. */
+/** The extra tools for rotation steps: the secrets and the bundle file. */
 import { IchorError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/system.ts';
 import type { KubernetesConnector } from '../../../kubernetes/port.ts';
@@ -9,11 +9,11 @@ export interface Rotation {
   readonly changes: readonly SecretChange[];
   /** The bundle's path, as the cluster file has it. */
   readonly file: string;
-  /** Where each write also keeps an encrypted copy. Undefined for a plain-text bundle without `backup.recipients`. */
+  /** The path of the encrypted copy saved with each write. Undefined for a plain-text bundle without `backup.recipients`. */
   readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;
-  /** What that run has left out. */
+  /** The secrets that the earlier run skipped. */
   readonly skipped: readonly SecretName[];
   /** The machines are simulated, and the bundle may belong to real ones. */
   readonly isSimulated: boolean;
@@ -23,14 +23,14 @@ export interface Rotation {
   store(ids: readonly string[]): Promise<void>;
   /** Replaces the old secrets in the bundle. */
   finish(ids: readonly string[]): Promise<void>;
-  /** For connections with other credentials than the run's. */
+  /** Opens connections with credentials other than the run's. */
   readonly talos: TalosConnector;
   readonly kubernetes: KubernetesConnector;
-  /** The run's own, which trust the old Talos CA and the new one. */
+  /** The run's credentials, which trust both the old and the new Talos CA. */
   readonly talosCredentials: TalosCredentials;
   /** The CAs of the API servers' certificates. */
   readonly caPem: string;
-  /** The time of certificates, which a simulation does not speed up. */
+  /** The time to use for certificates; a simulation does not speed it up. */
   now(): Date;
   readonly random: Random;
 }

@@ -1,17 +1,17 @@
-/** Changes the config of a running node: it is read over the connection that sends it back, and the node's own dry run goes first. */
+/** Changes a running node's config. The config is read and sent over the same connection, after a dry run on the node. */
 import { IchorError } from '../../../base/errors.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { isTried, readActiveMachineConfig, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
 import type { OpenNode } from './change-node.ts';
 
-/** It holds the cluster's keys: it must never leave the call that reads it. */
+/** The returned config holds the cluster's keys, so it must never leave the calling action. */
 export async function readRunningConfig({ name, session, options }: OpenNode): Promise<string> {
   const running = await readActiveMachineConfig(session, options);
   if (running === undefined) throw new IchorError('failed', `${name} has no active config`);
   return running.text;
 }
 
-/** `staged`: it counts from the next boot on, and nothing that runs is touched. `prepare` runs once the dry run has passed. */
+/** A `staged` config takes effect at the next boot and affects nothing running. `prepare` runs after the dry run passes. */
 export async function sendConfig(
   node: OpenNode,
   config: string,
@@ -33,7 +33,7 @@ export async function sendConfig(
   await session.applyConfiguration({ config, mode }, options);
 }
 
-/** Any call that sends a config, even a dry run, would make the config permanent that the node only tries. */
+/** Throws if the node is in try mode, because sending any config, even as a dry run, would make the tried config permanent. */
 export async function refuseDuringTry(
   { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
   refused = 'nothing else may be sent to it',
@@ -41,15 +41,15 @@ export async function refuseDuringTry(
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isTried(held)) return;
   throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
-    hint: 'It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps what the file says, when the node is well with it.',
+    hint: "It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
   });
 }
 
-/** Without a reboot where the node can do that, else with its next one. */
+/** Applies the config immediately if that needs no reboot, and stages it otherwise. */
 export async function sendConfigGently(node: OpenNode, config: string): Promise<void> {
   const { session, options } = node;
   await refuseDuringTry(node);
-  // The node itself knows which changes it can take while it runs; if it can take none, it refuses the dry run.
+  // The dry run shows whether the change needs a reboot. If the node rejects it, `sendConfig` reports the error.
   const { mode } = await session
     .applyConfiguration({ config, mode: 'auto', dryRun: true }, options)
     .catch((reason: unknown) => {
@@ -59,14 +59,14 @@ export async function sendConfigGently(node: OpenNode, config: string): Promise<
   await sendConfig(node, config, mode === 'reboot' ? 'staged' : 'no-reboot');
 }
 
-/** Five minutes after a node is lost, Kubernetes moves its pods. */
+/** The try mode timeout. It is below the five minutes after which Kubernetes evicts a lost node's pods. */
 export const TRY_MS = 3 * 60_000;
 
 export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {
   try {
     await session.applyConfiguration({ config, mode: 'try', dryRun: true }, options);
     const held = await readHeldConfigs(session, options);
-    // After a boot the node has no record of what is on its disk, by which every other run sees that it tries something.
+    // Reapply the active config first: a freshly booted node reports no persistent config, which other runs need to detect try mode.
     if (held !== undefined && held.persistent === undefined)
       await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
   } catch (reason) {

@@ -1,4 +1,4 @@
-/** The tools that the action of a step gets, and its answers. */
+/** The tools passed to a step's action, and the action's result types. */
 import type { CniInGit } from '../../../addons/git/held-cni.ts';
 import type { AddonInstaller } from '../../../addons/installer.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
@@ -15,7 +15,7 @@ import type { PowerOf } from '../../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 
-/** Resolves with the reasons why a node may not go, or the next one not yet; undefined when there is none. */
+/** Resolves with the reasons why the gates block this node's disruption or the next one's; undefined if they pass. */
 export type AskGates = (
   about: { readonly node: string; readonly when: 'before' | 'after'; readonly skips: (gate: string) => boolean },
   signal: AbortSignal,
@@ -30,32 +30,32 @@ export interface GateCommands {
   readonly after?: GateCommand;
 }
 
-/** The same for all steps of a run. */
+/** The tools shared by all steps of a run. */
 export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
   readonly reach: Pick<Reach, 'reach' | 'release' | 'portState' | 'machines'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** Of the observations: what a plan names by its digest is found again by it. */
+  /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;
   readonly confirmed: Confirmed;
-  /** `--reboot-mode`, which replaces that of each node. */
+  /** `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
-  /** Of a new cluster: resolves when `rendered` has all secrets. */
+  /** Set for a new cluster. Resolves when `rendered` has all secrets. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
   readonly powerOf?: PowerOf | undefined;
-  /** To the API server that answered last; undefined while none does. */
+  /** Returns a session with the API server that answered last; undefined while none answers. */
   readonly kubernetes?: () => KubernetesSession | undefined;
   /** A new connection to an API server; the caller closes it. */
   readonly openApi: (target: { readonly host: string; readonly port: number }) => KubernetesSession;
-  /** Gets the result of a drill of the VIP. */
+  /** Receives the result of a VIP drill. */
   readonly onVipMoved?: (drill: VipDrill) => void;
-  /** After a Node was written: the next look reads them anew. */
+  /** Invalidates the cached Nodes. Call it after writing a Node. */
   readonly expireNodes?: () => void;
   readonly addons?: AddonInstaller | undefined;
-  /** Only in a rotation. */
+  /** Set only during a rotation. */
   readonly rotation?: Rotation | undefined;
   /** The CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
@@ -66,14 +66,14 @@ export interface StepTools {
   readonly snapshots: SnapshotStore;
   /** Saves the Secrets of `keep`, and resolves with the file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
-  /** Lists a file that the run has written at the end of its output. */
+  /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts with; only in a recovery. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
 export interface SavedFile {
-  /** `etcd backup` */
+  /** A label such as `etcd backup`. */
   readonly what: string;
   readonly path: string;
 }
@@ -84,29 +84,29 @@ export interface StepContext extends StepTools {
   readonly observation: Observation;
   report(message: string): void;
   /**
-   * Asked right before the call that takes the node away: looks at the others once more, cordons the node and evicts its pods. The engine uncordons
-   * it when the step has ended. `whenEmpty` is work between the drain and the call: the others are looked at again after it.
+   * Call just before disrupting the node. Rechecks its peers, cordons it and evicts its pods; the engine uncordons it when the step ends.
+   * `whenEmpty` runs after the drain, and the peers are then checked again.
    */
   clearNode(whenEmpty?: () => Promise<void>): Promise<Clearing>;
 }
 
 export type Clearing =
-  /** `isDrained` false: its pods have nowhere else to go, and stop with it. */
+  /** `isDrained` is false if the pods were not evicted and will stop with the node. */
   { readonly kind: 'cleared'; readonly isDrained: boolean } | { readonly kind: 'retry'; readonly why: string };
 
 export type ActionOutcome =
-  /** `evidence`: the result, where only the action can observe it. */
+  /** `evidence` describes a result that only the action can observe. */
   | { readonly kind: 'accepted'; readonly evidence?: string }
-  /** Only a person can do it, and is asked once. `instruction` is an imperative without full stop. */
+  /** The user must do the task, and is asked once. `instruction` is an imperative without a full stop. */
   | { readonly kind: 'manual'; readonly task: ManualTask; readonly instruction: string }
-  /** The node is not ready to be asked; nothing has changed. */
+  /** The node is not ready for the call; nothing has changed. */
   | { readonly kind: 'retry'; readonly why: string };
 
-/** What a person, or a script that follows the events, has to do with a node. */
+/** A task on a node for the user, or for a script that follows the events. */
 export interface ManualTask {
-  /** Both stop it; `restart` starts it again. */
+  /** Both actions stop the node; `restart` then starts it again. */
   readonly action: 'restart' | 'stop';
-  /** Talos' volumes that are to be emptied while it is stopped: `STATE`, `EPHEMERAL`. */
+  /** The Talos volumes to empty while the node is stopped: `STATE`, `EPHEMERAL`. */
   readonly wipe: readonly string[];
 }
 
@@ -114,6 +114,6 @@ export interface VipDrill {
   readonly address: string;
   readonly from: string;
   readonly to: string;
-  /** How long no API server answered at the address; 0: no connection has failed. */
+  /** How long no API server answered at the address; 0 if no connection failed. */
   readonly silentMs: number;
 }

@@ -1,6 +1,6 @@
 /**
- * A kind of step, in one file: what it reads, when it is planned, when it is done, when it may act, and the call that it makes. The
- * engine knows nothing else of it. Judging is pure, so "done" is always something that was observed.
+ * The interface between the engine and a step kind: the facts it reads, when it is done, when it may act, and its action. Judging is pure, so
+ * "done" is always based on an observation.
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
@@ -14,43 +14,43 @@ import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';
 import { TRAITS_OF_IMPACT, type Traits } from './traits.ts';
 
-/** Which nodes are read to judge a step. The last for what takes a node away: whether etcd can do without it is seen on the others. */
+/** The nodes to observe for a step. Disruptive steps use `node-and-control-planes`, since the quorum check needs the other members. */
 export type Scope = 'node' | 'control-planes' | 'all' | 'node-and-control-planes';
 
 export type Judgement =
   | { readonly kind: 'done'; readonly evidence: string; readonly steady?: Steadiness }
-  /** Not yet: what it waits for now, and what to look at should that never end. */
+  /** The step is not done. `hint` says what to check if the wait does not end. */
   | {
       readonly kind: 'pending';
       readonly waitingFor: string;
       readonly hint?: string;
-      /** Fails when it has waited for nothing but this for so long; absent: only the deadline of the step ends it. */
+      /** The step fails after waiting this long for the same reason. If absent, only the step's deadline applies. */
       readonly patienceMs?: number;
-      /** The node answers, and shows the fault: when the time is over, the step has failed on it. */
+      /** The node itself reports a fault, so a timeout counts as a failure and not as a missed deadline. */
       readonly isFault?: true;
       /** The observation shows that the step's call has not taken effect. Only then is the call made, or made again. */
       readonly isDue?: true;
     }
-  /** Waiting will not help, but the next plan knows what will: the run continues with that plan. */
+  /** Waiting will not help, but a new plan will, so the run replans. */
   | { readonly kind: 'replan'; readonly why: string }
   | {
       readonly kind: 'failed';
       readonly code: IchorErrorCode;
       readonly message: string;
       readonly hint?: string;
-      /** The reason is the condition that the step waited for until then. */
+      /** Appends the step's last wait reason to the message. */
       readonly saysLastWait?: true;
     };
 
-/** The step ends only when it has been judged as done for so long, with the same mark. */
+/** A stabilisation period: the step must be judged done for `ms`, with an unchanged `mark`. */
 export interface Steadiness {
   readonly ms: number;
   readonly waitingFor: string;
-  /** Changes when what is watched has started again between two observations. */
+  /** Changes if the watched component restarts between two observations. */
   readonly mark: string;
 }
 
-/** Whether the step may change the world in the state observed. */
+/** Whether the step may act in the observed state. */
 export type Admission =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly waitingFor: string; readonly hint?: string };
@@ -60,45 +60,42 @@ export interface StepDefinition<S extends Step = Step> {
   readonly kind: string;
   readonly scope: Scope;
   readonly reads: readonly FactName[];
-  /** With the scope `node-and-control-planes`: what it needs of the other control planes besides their health. */
+  /** Facts to read from the other control planes besides their health, if the scope is `node-and-control-planes`. */
   readonly readsOfOthers?: readonly FactName[];
 
-  /** Kubernetes' own view of the nodes is part of what is judged. */
+  /** The step also needs Kubernetes' view of the nodes. */
   readonly readsKubernetes?: boolean;
-  /** The software that is installed in the cluster is part of it, too. */
+  /** The step also needs the software installed in the cluster. */
   readonly readsPlatform?: true;
-  /** So are the objects of Talos' own manifests. */
+  /** The step also needs the objects of Talos' own manifests. */
   readonly readsManifests?: true;
   /** How long the step may take in all before it counts as failed. */
   readonly deadlineMs: number;
-  /** Those that its impact does not give it. */
+  /** Adds to or overrides the default traits of the step's impact. */
   traits?(step: S): Traits;
-  /** Whether the step ends this difference between the running and the wanted config; default: those that it `sends`. */
+  /** True if the step resolves this config difference. Defaults to the settings in its `sends` trait. */
   settles?(step: S, difference: ConfigDifference, config: ConfigObservation): boolean;
   /**
-   * The step sends the node its whole config with a change, so it must not overlap with another one that does. They go in this order:
-   * what an upgrade stores must last until the boot.
+   * Set if the step sends the node a whole config. Such steps run one at a time, in the order of these values, because a config that an
+   * upgrade stages must survive until the boot.
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
   /** Warnings about the cluster's workloads and volumes, shown with a plan that drains or wipes. */
   workloadFindings?(step: S, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[];
   /** An imperative sentence without full stop. */
   describe(step: S): string;
-  /** What the plan shows of it. The defaults follow from `describe`, the impact and the traits. */
+  /** The step's summary in the plan. Defaults are derived from `describe`, the impact and the traits. */
   outcome?(step: S): Outcome;
-  /**
-   * `before` is what was seen right before this run made its last call; absent as long as it has made none. `accepted` counts the calls
-   * that the node has accepted.
-   */
+  /** `before` is the observation just before the step's last call, if it has made one. `accepted` counts the calls that the node accepted. */
   judge(step: S, observation: Observation, before?: Observation, accepted?: number): Judgement;
   /** Absent for steps that only wait. */
   readonly action?: StepAction<S>;
-  /** Takes back what its action has set outside the node, however the step ends. Resolves with warnings, and never rejects. */
+  /** Undoes the action's side effects outside the node, however the step ends. Resolves with warnings and never rejects. */
   afterwards?(step: S, tools: StepTools, isDone: boolean): Promise<readonly string[]>;
 }
 
 export interface StepKind<S extends Step = Step> extends StepDefinition<S> {
-  /** A step of this kind that is not in the plan yet. */
+  /** Creates a step of this kind without adding it to the plan. */
   make(draft: Draft, sketch: Sketch<S>): S;
   add(draft: Draft, sketch: Sketch<S>): void;
   /** The steps of this kind, with their typed arguments. */
@@ -115,7 +112,7 @@ export function withKind<S extends Step>(step: S, kind: StepDefinition): S {
 }
 
 /**
- * Steps are made only through their kind: a step that has the name of a kind has its arguments, and its kind is known. Saved plans are
+ * Defines a step kind. Steps are created only through their kind, so a kind's name guarantees the argument types. Saved plans are only
  * compared, never run.
  */
 export function defineStep<S extends Step>(definition: StepDefinition<S>): StepKind<S> {
@@ -154,7 +151,7 @@ export function onlyWaits(step: Step): boolean {
   return traitsOf(step).onlyWaits ?? kindOf(step).action === undefined;
 }
 
-/** For a step of any kind. */
+/** The traits that the `givesUpQuorum` argument adds to a step of any kind. */
 const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drains: false };
 
 /** The outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
@@ -169,7 +166,7 @@ export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' |
   };
 }
 
-/** A step of this plan brings it already. */
+/** True if a planned step already sends this change. */
 export function isPlannedChange({ steps }: Draft, node: string, difference: ConfigDifference): boolean {
   return steps.some((step) => step.node === node && sends(step, difference));
 }
@@ -179,7 +176,7 @@ export function sends(step: Step, { place }: ConfigDifference): boolean {
 }
 
 export interface StepAction<S extends Step = Step> {
-  /** `accepted` as for `judge`. Absent: it may act whenever it is due. */
+  /** `accepted` counts the accepted calls. Without `admit`, the step acts whenever it is due. */
   admit?(step: S, observation: Observation, accepted?: number): Admission;
   /** How long a node may take to show the effect of a call; an earlier observation proves nothing. 5 s when absent. */
   readonly settleMs?: number;
@@ -201,7 +198,7 @@ export function done(evidence: string): Judgement {
   return { kind: 'done', evidence };
 }
 
-/** As `pending`, where the observation shows that the step's call has not taken effect. */
+/** Like `pending`, but signals that the step's action must run because its effect is missing. */
 export function due(waitingFor: string, hint?: string): Judgement {
   return { kind: 'pending', waitingFor, ...(hint === undefined ? {} : { hint }), isDue: true };
 }

@@ -1,7 +1,4 @@
-/**
- * A step of a plan: versioned JSON data that can be printed, stored, reviewed and run by somebody else. What a step does
- * and when it is done belongs to its kind, a file in `steps/`.
- */
+/** A step of a plan, as versioned JSON that can be printed, stored and reviewed. Its behaviour is defined by its kind, in a `steps/` folder. */
 
 /** The disturbance that the step causes, from least to most. It gives the step its default traits. */
 export type Impact =
@@ -19,20 +16,19 @@ export interface Step<Args extends StepArguments = StepArguments> {
   readonly v: 1;
   /** Stable for the same work on the same node: `apply-config/cp-1`. */
   readonly id: string;
-  /** The name of its kind. */
   readonly kind: string;
   /** Absent for steps about the whole cluster. */
   readonly node?: string;
   readonly args: Readonly<Args>;
   readonly reason: StepReason;
   readonly impact: Impact;
-  /** Conditions that must be met on the live node right before it runs, in words; the kind checks them. */
+  /** Human-readable conditions that the kind checks on the live node just before it acts. */
   readonly preconditions: readonly string[];
-  /** The facts that the planner rested this step on. */
+  /** The facts on which the planner based this step. */
   readonly facts: readonly FactDigest[];
-  /** Ids of the steps that must be done before. */
+  /** The ids of the steps that must finish first. */
   readonly waitsFor: readonly string[];
-  /** In words, what the step waits for while it is not done: `etcd on cp-2 to become a voter`. */
+  /** The text that follows "waiting for": `etcd on cp-2 to become a voter`. */
   readonly waitingFor: string;
   readonly estimateMs: number;
 }
@@ -52,9 +48,9 @@ export type Texts = readonly string[];
 export type StepArguments = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 export interface StepReason {
-  /** The line of the spec that asks for it, `cluster.yaml:24:3`. */
+  /** The position in the spec that calls for the step: `cluster.yaml:24:3`. */
   readonly spec?: string;
-  /** The observed fact that makes it necessary. */
+  /** The observed fact that makes the step necessary. */
   readonly fact: string;
 }
 
@@ -64,8 +60,8 @@ export interface FactDigest {
   readonly digest: string;
 }
 
-/** Settings that a step sends: in words, and by the digests of their places in the config. */
+/** The settings that a step sends: `changes` describes them, and `places` holds the digests of their config paths. */
 export type ConfigChanges = { changes: Texts; places: Texts };
 
-/** Data that a step destroys: in words, and by the subjects of the consents that it needs. */
+/** The data that a step destroys: `destroys` describes it, and `confirm` holds the subjects of the required consents. */
 export type Erasure = { destroys: Texts; confirm: Texts | string };

@@ -1,4 +1,4 @@
-/** A config that a node has stored for its next boot, beside the one that it runs. */
+/** Protects a config that a node has staged for its next boot. */
 import { IchorError } from '../../../base/errors.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
@@ -14,8 +14,8 @@ interface HeldConfig {
 }
 
 /**
- * Sending a config replaces both, and would undo a config that somebody has staged. The config that an upgrade stored for its image does
- * not count: it is stored again.
+ * Throws if the node has a staged config, which sending another config would discard. A config staged for an upgrade's image is exempt, since
+ * it is staged again.
  */
 export async function refuseOverStored(node: OpenNode, { running, wanted, talos }: HeldConfig): Promise<void> {
   await refuseDuringTry(node);

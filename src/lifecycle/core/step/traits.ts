@@ -1,89 +1,89 @@
-/** What rules know about a step. The engine and the invariants read these, and no kind by its name. */
+/** A step's declared properties. The engine and the invariants use these instead of kind names. */
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
 import type { Erasure, Impact, Texts } from './step.ts';
 import type { ConsentAction } from '../consent/consent.ts';
 
 export interface Traits {
-  /** It may run with nobody watching, unless another trait forbids that (`plan/unattended.ts`). Without it a step is left to a person. */
+  /** The step may run unattended, unless another trait forbids it (`plan/unattended.ts`). */
   readonly isRoutine?: boolean;
-  /** It changes nothing, although its kind has an action. */
+  /** The step changes nothing, although its kind has an action. */
   readonly onlyWaits?: boolean;
-  /** The node serves nothing for a while. Such steps take turns and pass the quorum check. */
+  /** The node is unavailable for a while, so the disruption limits and the quorum check apply. */
   readonly takesNodeDown?: boolean;
   /**
-   * The node goes down within a planned outage of the whole control plane: a shutdown, a teardown, a restore, a new etcd CA. There is no
-   * quorum to keep, so the step takes no turn. Its operation announces the outage and asks for the consent.
+   * The step is part of a planned outage of the whole control plane (shutdown, teardown, restore, new etcd CA), so quorum and disruption
+   * limits do not apply. The operation announces the outage and asks for consent.
    */
   readonly sharesOutage?: boolean;
-  /** The consent that accepts its outage where the node is the only voter of etcd. Default: `reboot`. */
+  /** The consent needed if the node is the only etcd voter. Default: `reboot`. */
   readonly outage?: ConsentAction;
-  /** The node stays up, and a service that others use restarts. Such steps take turns. */
+  /** The node stays up but a shared service restarts, so the disruption limits apply. */
   readonly restartsService?: boolean;
-  /** It changes the pod network or the storage. With nobody watching, it waits for a maintenance window. */
+  /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */
   readonly disruptsPods?: boolean;
-  /** The step ends with the node in its place again, so the next node may go although this one has later steps. */
+  /** The node has recovered when the step ends, so the next node need not wait for this node's later steps. */
   readonly endsOutage?: boolean;
   /** The node's pods are evicted first. */
   readonly drains?: boolean;
   /** The node does not return as the same Node, so nothing waits for its return. */
   readonly leavesCluster?: boolean;
-  /** The node's member of etcd goes for good, and counts no more. */
+  /** The node's etcd member is removed and no longer counts towards quorum. */
   readonly leavesEtcd?: boolean;
   /** The node loses its etcd data, so that the same plan can start etcd from a backup. */
   readonly emptiesEtcd?: boolean;
-  /** It is part of the end of the whole cluster: no limit or quorum holds it back, and it needs the consent `destroy`. */
+  /** The step is part of a cluster teardown. It ignores limits and quorum, and needs the `destroy` consent. */
   readonly givesUpQuorum?: boolean;
   /** The Kubernetes API ends with this step, so the Lease is released before it. */
   readonly endsApi?: boolean;
-  /** The holder of the Lease may be waiting for this repair, and cannot be harmed by it. It runs without the Lease. */
+  /** The step is a harmless repair that the Lease holder may be waiting for, so it runs without the Lease. */
   readonly helpsLeaseHolder?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
   /** The file that etcd starts from. Without a revision it does not exist yet, and the survivors' data is saved there. */
   readonly restores?: { readonly path: string; readonly revision?: number | undefined };
-  /** etcd is saved first. A step that erases the last copy of etcd gets its backup without this. */
+  /** Requests an etcd backup first. A step that erases the last copy of etcd gets one automatically. */
   readonly needsBackup?: BackupOccasion | undefined;
-  /** It guards other steps, and changes no node. */
+  /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
-  /** It finds out what the rest of the plan depends on. Only such steps run in this round, and the next round plans again. */
+  /** The rest of the plan depends on the step's result. Only such steps run in this round, and the run then replans. */
   readonly preparesPlan?: boolean;
-  /** Needs a consent for each of its subjects. */
+  /** The data that the step destroys. Each subject needs a consent. */
   readonly destroys?: Erasure | undefined;
-  /** It brings its node to an older version, which needs a consent. */
+  /** The step downgrades its node, which needs consent. */
   readonly goesBack?: WayBack | undefined;
   /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
-  /** The digests of the settings that it brings to the node. */
+  /** The digests of the settings that the step sends to the node. */
   readonly sends?: Texts | undefined;
   /** The services and static pods without which the step cannot end. It fails at once if one of them refuses its settings. */
   readonly needsComponents?: Texts;
-  /** It may end a fault, so it waits for no component that has this fault. */
+  /** The step may fix a fault, so it does not wait for the faulty components. */
   readonly repairs?: boolean;
-  /** The plan shows it with its commands, and it refuses to run. */
+  /** The plan shows the step and its commands, but the step refuses to run. */
   readonly isOnlyShown?: boolean;
-  /** It takes down a node that is still to come up. */
+  /** The step disrupts a node that has not come up yet at planning time. */
   readonly followsBoot?: boolean;
-  /** It takes back what a killed run has left in the cluster. Steps that take turns wait for it. */
+  /** The step cleans up after a killed run. Disruptive steps wait for it. */
   readonly cleansUp?: boolean;
-  /** It ends what an earlier run has begun on its node, and may show a failure there. No selection of nodes passes it. */
+  /** The step finishes an earlier run's work on its node and may reveal a failure there, so `--node` cannot bypass it. */
   readonly endsEarlierRun?: boolean;
-  /** It belongs to one version on the way to that of the file. */
+  /** The step belongs to one stage of an upgrade path. */
   readonly isOfStage?: boolean;
-  /** It gives a machine its first config, and with it the cluster's secrets. */
+  /** The step sends a machine its first config, including the cluster's secrets. */
   readonly enrollsMachine?: boolean;
-  /** It belongs to the rebuild of a whole cluster, after the wipes. */
+  /** The step belongs to a cluster rebuild, after the wipes. */
   readonly continuesRebuild?: boolean;
-  /** The product whose version it changes. `control-plane` is Talos on a serving control plane, which upgrades its etcd too. */
+  /** The product that the step upgrades. `control-plane` means Talos on a serving control plane, which also upgrades etcd. */
   readonly upgrades?: 'kubernetes' | 'control-plane' | undefined;
-  /** It changes what Talos renders its manifests from, so they are synced only after all such steps. */
+  /** The step changes the inputs of Talos' manifests, so the manifest sync must wait for it. */
   readonly precedesManifests?: boolean;
-  /** The name of the Node that it deletes. */
+  /** The name of the Node that the step deletes. */
   readonly deletesNode?: string;
-  /** It resets the machine through Talos. */
+  /** The step resets the machine through Talos. */
   readonly resetsNode?: boolean;
-  /** It takes a volume away while the node stays up, so it waits for replicated storage. */
+  /** The step takes a volume offline while the node stays up, so it waits for replicated storage. */
   readonly takesVolumeDown?: boolean;
-  /** What it waits for or does in the life of its node: the first answer, the Node being Ready, the Node's deletion. */
+  /** The node lifecycle event that the step covers: the first answer, becoming Ready, or the Node's deletion. */
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }
 
@@ -104,7 +104,7 @@ export function wayBack(product: WayBack['product'], from: string, to: string): 
 
 const DOWN = { takesNodeDown: true, drains: true } as const;
 
-/** A kind overrides these. */
+/** The default traits of each impact, which a kind may override. */
 export const TRAITS_OF_IMPACT: Readonly<Record<Impact, Traits>> = {
   none: {},
   live: {},

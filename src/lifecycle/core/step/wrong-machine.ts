@@ -1,4 +1,4 @@
-/** The message when another machine answers where a node is expected, found by a plan or by a run that waited for the node. */
+/** Messages for a different machine answering at a node's address, whether found while planning or while waiting. */
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import type { Reached } from '../../../observe/facts/observation.ts';
 
@@ -24,7 +24,7 @@ export function strangerWords(node: string, { kind, address, why }: Stranger): S
       };
 }
 
-/** A step that met one instead of its node does not wait on. */
+/** Fails a step at once if a different machine answers instead of its node. */
 export function metStranger(
   node: string,
   stranger: Stranger,

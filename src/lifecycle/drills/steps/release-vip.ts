@@ -1,7 +1,7 @@
 /**
- * Takes the VIP from the control plane that has it, and looks who takes it over and for how long nobody answered. Talos gives a VIP up when its link
- * is gone from the config (network/operator/vip.go resigns from etcd's election): nothing is stopped. The config is only tried, so that the node
- * takes its own back even when nobody asks it to. Where kube-vip announces the address, its pod there is replaced.
+ * Makes the VIP's holder release it, and measures the failover. Talos releases a VIP without stopping anything when its link leaves the config
+ * (network/operator/vip.go resigns from the etcd election). That config is applied in try mode, so the node reverts by itself. With kube-vip,
+ * the holder's pod is replaced instead.
  */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { monotonic, sleep, withDeadline } from '../../../base/system.ts';
@@ -25,7 +25,7 @@ type VipDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'openApi'>;
 
 type ReleaseStep = NodeStep<{ address: string }>;
 
-/** Its action ends when it has seen another control plane answer at the address. */
+/** The action returns once another control plane answers at the VIP. */
 export const releaseVip = defineStep<ReleaseStep>({
   kind: 'release-vip',
   scope: 'node',
@@ -47,16 +47,16 @@ export const releaseVip = defineStep<ReleaseStep>({
 export interface VipHolder {
   readonly address: string;
   readonly owner: string;
-  /** Control planes that can take it over. */
+  /** The control planes that can take over the VIP. */
   readonly others: readonly string[];
 }
 
 const PROBE_MS = 200;
 const PROBE_PATIENCE_MS = 1_000;
-/** A candidate that has gone without a word blocks the election until its session ends: 60 s. */
+/** A candidate that died without resigning blocks the election until its 60 s session expires. */
 const LONGEST_MOVE_MS = 90_000;
 const RETURN_MS = 30_000;
-/** A new pod of kube-vip asks for the address like the others. */
+/** The interval for repeating the release, since the new kube-vip pod may win the address again. */
 const RELEASE_AGAIN_MS = 20_000;
 
 async function release(parts: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
@@ -82,9 +82,13 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
     });
   const released = withReleasedVip(held.active.text, address);
   if (released === undefined)
-    throw new IchorError('refused', `${owner} has the address ${address}, and not by a layer 2 VIP of its config`, {
-      hint: 'It may be a fixed address there, or the VIP of a cloud.',
-    });
+    throw new IchorError(
+      'refused',
+      `${owner} has the address ${address}, but its config does not declare it as a layer 2 VIP`,
+      {
+        hint: 'It may be a fixed address there, or the VIP of a cloud.',
+      },
+    );
   try {
     await tryConfig(node, released);
     report(`${owner} gives ${address} up`);
@@ -144,7 +148,7 @@ async function holdersOf(
   return found.flat();
 }
 
-/** Over a new connection each time, through TLS. */
+/** Probes the API server over a new TLS connection. */
 async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSignal): Promise<boolean> {
   const session = openApi({ host, port: KUBERNETES_API_PORT });
   try {
@@ -158,7 +162,7 @@ async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSi
   }
 }
 
-/** `again` makes the owner give the address up: once more when it was the fastest to take it back. */
+/** Waits for the VIP to move. `again` releases it, and is repeated if the owner wins it back. */
 async function follow(
   parts: StepContext,
   { address, owner }: Omit<VipHolder, 'others'>,
@@ -195,7 +199,7 @@ async function follow(
   });
 }
 
-/** Also after Ctrl-C: this uses its own signal. */
+/** Restores the node's config. Uses its own signal, so that it also works after Ctrl-C. */
 async function giveBack({ clock, report }: StepContext, { name, session }: OpenNode, config: string): Promise<void> {
   const deadline = withDeadline(clock, RETURN_MS);
   try {

@@ -1,4 +1,4 @@
-/** Clears etcd's alarm NOSPACE once every member has room again. etcd keeps an alarm, and refuses writes, until somebody does. */
+/** Clears etcd's NOSPACE alarm once every member has room again. etcd refuses writes until the alarm is explicitly cleared. */
 import { changeNode } from '../../core/step/change-node.ts';
 import { etcdAlarms, hasEtcd, isVoter } from '../../../observe/facts/node-state.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -32,7 +32,7 @@ export const disarmAlarm = defineStep<ClusterStep>({
   },
 });
 
-/** After the reboots that bring another quota, or at once where there is room already. Disarming would clear CORRUPT as well. */
+/** Disarms after the reboots that raise the quota, or at once if there is room. Skipped under a CORRUPT alarm, which it would also clear. */
 export function planDisarming(draft: Draft): void {
   const { observation } = draft.input;
   if (etcdAlarms(observation).join() !== 'NOSPACE') return;

@@ -1,4 +1,4 @@
-/** Has a node pull the images of another Kubernetes version before anything is changed: a registry that it cannot reach is found out in time. */
+/** Pulls a Kubernetes version's images before anything is changed, so that an unreachable registry is detected early. */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
@@ -33,7 +33,7 @@ function imagesOf(step: PullStep): readonly string[] {
 async function run(step: PullStep, { report }: StepContext, node: OpenNode): Promise<void> {
   for (const image of imagesOf(step)) {
     report(`${node.name} pulls ${image}`);
-    // Talos keeps that of the kubelet apart from those of pods.
+    // Talos keeps the kubelet's image in a different store from pod images.
     await pull(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri');
   }
 }

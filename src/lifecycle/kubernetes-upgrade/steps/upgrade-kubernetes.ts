@@ -1,6 +1,6 @@
 /**
- * Brings one part of Kubernetes on one node to another version. Done when that version runs there and is healthy, not when the config names it. A part
- * never runs before the API servers have its version, since none may be newer than they are.
+ * Upgrades one Kubernetes component on one node, and waits until the new version runs and is healthy. The API servers go first, since no
+ * component may be newer than they are.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
@@ -29,7 +29,7 @@ type PartStep = NodeStep<{
   version: string;
   image: string;
   places: Texts;
-  /** The config has the image, and the part does not report it yet. */
+  /** The config has the image, but the component does not report it yet. */
   isStarting?: true;
   /** A new kubelet may restart the static pods of its node. */
   hasApiServer?: true;
@@ -57,7 +57,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
   describe(step) {
     const { node } = step;
     const version = step.args.version;
-    // It runs in a DaemonSet, which comes last.
+    // kube-proxy runs in a DaemonSet, which is updated last.
     if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
     if (step.args.isStarting === true) return `wait for ${step.args.part} ${version} on ${node}`;
     if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
@@ -77,7 +77,8 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
   const { kubernetesParts } = node.facts;
-  if (kubernetesParts.kind === 'unread') return pending(`${name} to tell what runs there (${kubernetesParts.why})`);
+  if (kubernetesParts.kind === 'unread')
+    return pending(`${name} to report its Kubernetes components (${kubernetesParts.why})`);
   const seen = kubernetesParts.value.find((one) => one.name === part);
   if (seen === undefined) return pending(`${part} on ${name} to be there`);
   if (seen.wantedImage !== image) return due(`the config of ${name} to name ${image}`);
@@ -88,7 +89,7 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
   return judgeRestarts(node, { parts: ['kube-apiserver'], before, evidence: kubelet.evidence });
 }
 
-/** An image that is named by its digest alone tells no version: then a pod that was started anew must do. */
+/** An image pinned only by digest has no version to compare, so a restarted pod counts as enough. */
 function judgePod(
   observed: NodeObservation,
   pod: KubernetesPart,
@@ -110,7 +111,7 @@ function judgePod(
   );
 }
 
-/** Another image of the scheduler or the kubelet restarts the API server beside it, too. */
+/** Changing the scheduler's or the kubelet's image also restarts the node's API server. */
 export function restartedWith({
   part,
   hasApiServer,
@@ -163,13 +164,13 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
   if (behind === undefined) return;
   throw new IchorError(
     'refused',
-    `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no part may be newer than an API server`,
+    `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no component may be newer than an API server`,
     { hint: 'Run it for all control planes: without `--node`, the API servers go first.' },
   );
 }
 
 function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: PartStep): Outcome {
-  // It runs in a DaemonSet, which the sync of the manifests updates.
+  // kube-proxy runs in a DaemonSet, which the manifest sync updates.
   if (part === 'kube-proxy') return NO_OUTCOME;
   if (isStarting === true) return { does: [`wait for ${part}`] };
   if (from === version) return { does: [`restart ${part} with the image ${image}`] };

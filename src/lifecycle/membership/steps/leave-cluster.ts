@@ -1,4 +1,4 @@
-/** Removes the traces of a node that has gone for good: its place in the list of etcd's members, and its Node. */
+/** Removes a departed node's etcd member and its Kubernetes Node. */
 import { IchorError } from '../../../base/errors.ts';
 import { openNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
@@ -9,7 +9,7 @@ import type { NodeStep } from '../../core/step/step.ts';
 
 type MemberStep = NodeStep<{
   memberId: string;
-  /** Of the member, where the node has another name. */
+  /** The member's name, if it differs from the node's. */
   name?: string;
   /** The node is a worker that has the member's name now. */
   isNamesake?: true;
@@ -60,7 +60,7 @@ export const deleteNode = defineStep<DeleteStep>({
   action: { admit: whenGone, run: removeFromKubernetes },
 });
 
-/** A member that lives leaves by itself, and a kubelet that lives would be without its Node until it is started again. */
+/** Waits until the node is down: a live member leaves etcd by itself, and a live kubelet would have no Node until it restarts. */
 function whenGone(step: NodeStep, observation: Observation): Admission {
   const reached = nodeIn(observation, step.node)?.reached;
   return reached?.kind === 'secure'
@@ -80,7 +80,7 @@ function livingMembers({ nodes }: Observation): readonly (readonly EtcdMember[])
   });
 }
 
-/** Any member that has the majority with it may be asked. */
+/** Sends the request to any other healthy voter. */
 async function removeFromEtcd(step: MemberStep, context: StepContext): Promise<ActionOutcome> {
   const asked = context.observation.nodes.find((seen) => seen.node !== step.node && isVoter(seen));
   const node = asked === undefined ? undefined : await openNode(asked.node, context);

@@ -1,7 +1,7 @@
 /**
- * Changes the network of a running node so that a mistake cannot cut it off: the node tries the new network, and keeps it only when it
- * answers, is as healthy as before and reaches more than its neighbours. Otherwise it goes back by itself. A trial that an earlier run has
- * left is decided in the same way. A setting of unknown effect may change the network too, so it takes this way.
+ * Changes a running node's network in try mode. The change is kept only if the node answers, stays healthy and reaches beyond its subnet;
+ * otherwise the node reverts by itself. The step also resolves trials left by earlier runs, and applies settings of unknown effect, which may
+ * affect the network.
  */
 import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../../observe/facts/config-trial.ts';
 import { whyNotChanged, whyNotDisrupted } from '../../../observe/facts/holds.ts';
@@ -34,7 +34,7 @@ export const changeNetwork = defineStep<NetworkStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'config', 'configTrial', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // Another node may be disrupted before.
+  // Includes time to wait for another node's disruption.
   deadlineMs: 30 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ isRoutine: true, sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
@@ -57,7 +57,7 @@ export const changeNetwork = defineStep<NetworkStep>({
   },
 });
 
-/** One node after another, also when the limits allow more: the next one is not touched before this one is seen to be well. */
+/** Changes one node at a time regardless of the limits, each only after the previous one is healthy. */
 export function planNetworkChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const endpoint = missingEndpoint(cluster, observation);
@@ -89,7 +89,7 @@ function trialLoss({ name }: NodeSpec): string {
 interface Due {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
-  /** Empty: the node tries a config already. */
+  /** Empty if the node is already in try mode. */
   readonly differences: readonly ConfigDifference[];
   readonly after: string | undefined;
 }
@@ -147,7 +147,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
     return hasChangedConfig(node, before)
       ? wentBack(name, subjectOf(step))
       : due(`${name} to take ${left.map(changeText).join(', ')}`);
-  if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} tries no config any more` };
+  if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} is no longer in try mode` };
   const missing = isRepair(step) ? undefined : awaitHealthyPlace(step, node);
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
@@ -166,7 +166,7 @@ export function wentBack(name: string, subject = 'network'): Judgement {
   };
 }
 
-/** The node itself and all control planes are well, and nobody else tries a config there. */
+/** Admits the step once the node and all control planes are healthy, and no foreign config is in try mode on the node. */
 export function admit(step: NodeStep<PlaceArguments>, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
@@ -183,7 +183,7 @@ async function run(step: NetworkStep, context: StepContext, node: OpenNode): Pro
   return keepTriedConfig(node.name, context, isRepair(step) ? undefined : nodeNameOf(seen));
 }
 
-/** `lead`: what is left to do once nothing speaks against it any more. */
+/** `lead` does the final preparation after all checks pass. If it returns an outcome, the config is not sent. */
 export async function tryNetwork(
   step: Step,
   context: StepContext,
@@ -200,7 +200,7 @@ export async function tryNetwork(
   const hindrance = await lead();
   if (hindrance !== undefined) return hindrance;
   context.report(
-    `${node.name} tries its new ${subjectOf(step)}; without a word from here it goes back in ${TRY_MS / 60_000} minutes`,
+    `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );
   await tryConfig(node, config);
   return { kind: 'accepted' };

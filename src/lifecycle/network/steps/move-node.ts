@@ -1,6 +1,6 @@
 /**
- * Gives a running node another address. It is drained, tries the new network and keeps it only when it is well with it, as for any change of its network,
- * and then reboots: the CNI and whatever else runs on the network of the host go by the address that they were started with.
+ * Changes a running node's address: drains it, applies the new network in try mode, keeps it if healthy, and reboots. The reboot is needed
+ * because the CNI and other host-network pods keep the address that they started with.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { noteFormerPlace } from '../../../kubernetes/moved-node.ts';
@@ -56,7 +56,7 @@ export const moveNode = defineStep<MoveStep>({
     'virtualMachine',
   ],
   readsKubernetes: true,
-  // A drain and a reboot, and another node may be away before.
+  // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, outage: 'move' }),
@@ -73,7 +73,7 @@ export const moveNode = defineStep<MoveStep>({
   },
 });
 
-/** One after another, whatever the limits allow. What an earlier run has begun needs no second word. */
+/** Moves one node at a time regardless of the limits. A move that an earlier run began needs no new consent. */
 export function planMoves(draft: Draft): void {
   const { cluster, observation } = draft.input;
   if (whyNotUp(cluster, observation) !== undefined) return;
@@ -90,7 +90,7 @@ export function planMoves(draft: Draft): void {
 }
 
 function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove, after: string | undefined): void {
-  // What was begun is ended first. Whatever else the file changes there by now was not sent, and is planned when the node has moved.
+  // Finish an interrupted move first. Any newer changes in the file are planned afterwards.
   const differences = isBegun ? [] : [...networkChanges(observed), ...subnetChanges(observed)];
   moveNode.add(draft, {
     node: node.name,
@@ -102,7 +102,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
       ...placeArguments(draft.input.cluster, node, observed),
     },
     because: isBegun
-      ? 'it has its new address, and what runs there still goes by the old one'
+      ? 'it has its new address, but its pods still use the old one'
       : `it runs at ${from}, and the file says ${to ?? 'dhcp'}`,
     impact: 'reboot',
     preconditions: [
@@ -158,14 +158,14 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   return awaitKnown(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
 }
 
-/** The one that Kubernetes knows, once the node has it; else the one at which it answers. */
+/** The node's DHCP address: its Kubernetes InternalIP if it holds that, or else the address at which it answers. */
 function leasedAddress(node: NodeObservation | undefined): string | undefined {
   if (node?.reached.kind !== 'secure') return undefined;
   const own = addressesOf(node) ?? [];
   return valueOf(node.facts.kubernetesNode)?.internalIps.find((ip) => own.includes(ip)) ?? node.reached.address;
 }
 
-/** Undefined when the others know the node by its new address. */
+/** Returns undefined once Kubernetes and etcd have the node's new address. */
 function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | undefined {
   const registered = valueOf(facts.kubernetesNode);
   if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to know ${node} at ${to}`);
@@ -186,7 +186,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     return { kind: 'retry', why: 'the Kubernetes API' };
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
   const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
-  if (bootId === undefined) return { kind: 'retry', why: `${node.name} to tell its boot id` };
+  if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
   const places = step.args.places;
   const isAhead =
     to === ''
@@ -197,7 +197,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       if (to !== '') await refuseTaken(to, context);
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
-      // After a move without its reboot, what runs there still goes by the address before that.
+      // If an earlier move was not followed by a reboot, the pods still use the address from before that move.
       const address = formerAddress(seen) ?? step.args.from;
       await noteFormerPlace(objects, name, { address, bootId }, { signal: context.signal });
       return undefined;
@@ -212,7 +212,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   return rebootCleared(node, context);
 }
 
-/** Two machines would answer by turns. One that refuses the connection is there, too. */
+/** Refuses an address that is in use. A refused connection also proves that a machine has it. */
 async function refuseTaken(address: string, { reach, signal }: StepContext): Promise<void> {
   const state = await reach.portState(address, TALOS_API_PORT, signal);
   if (state !== 'open' && state !== 'refused') return;

@@ -1,6 +1,6 @@
 /**
- * Gives a running node another name. Kubernetes knows a node by its name, so that it gets a second Node: the node is drained and reboots with the new name,
- * by which etcd knows it from then on, too, and the Node of before goes when the new one is Ready.
+ * Renames a running node by draining it and rebooting it with the new name, which etcd also adopts. Kubernetes creates a second Node, and the
+ * old one is deleted once the new one is Ready.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
@@ -45,7 +45,7 @@ export const renameNode = defineStep<RenameStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'config', 'bootId', 'identity', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // A drain and a reboot, and another node may be away before.
+  // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places }),
@@ -118,7 +118,7 @@ function nameChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
   );
 }
 
-/** The Node that the machine had under another name: it is not Ready, and both are of the same machine and the same installation. */
+/** Finds the machine's Node from before a rename: a NotReady Node of the same machine and installation. */
 function formerNodeOf(
   name: string,
   { kubernetes }: Observation,
@@ -182,7 +182,7 @@ async function takeOver(
   return { kind: 'accepted' };
 }
 
-/** Why the step is refused. Kubernetes lets nobody change where such a volume is: its pods would wait for the old name for ever. */
+/** Returns a refusal if volumes are bound to the old name. Their node affinity is immutable, so their pods would wait forever. */
 function boundVolumes(
   step: RenameStep,
   load: ClusterLoad,

@@ -1,6 +1,6 @@
 /**
- * Brings META key 10 of a running node to the file, so that the node is at the right address after a reset. The write takes effect at once
- * and has no trial, so it is made only for addresses that the node's config has already given it.
+ * Updates META key 10 to match the file, so that the node has the right address after a reset. The write is immediate and has no try mode, so
+ * it is limited to addresses that the node already has.
  */
 import { triesConfig } from '../../../observe/facts/config-trial.ts';
 import { summaryOf } from '../../../observe/facts/meta-network.ts';

@@ -27,7 +27,7 @@ testJudge(restartNode, WELL, [
     'it is back',
     seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), TALOS)),
     'done',
-    'another boot, and runs v1.13.9',
+    'has rebooted, and runs v1.13.9',
   ],
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'))), 'pending', 'to reboot'],
   ['its boot is not known', seen(secure('cp-1', RUNNING, VOTER, READY)), 'pending', 'to report its boot id'],
@@ -38,7 +38,7 @@ testJudge(restartNode, WELL, [
     'Ready is what the kubelet said before the reboot',
     seen(secure('cp-1', RUNNING, VOTER, registered({ bootId: '1' }), boot('2'))),
     'pending',
-    'to speak up after the reboot',
+    'to report after the reboot',
   ],
   [
     'the cordon of Talos is still there',
@@ -57,7 +57,7 @@ testJudge(restartNode, { bootId: '1', wasVoter: false, wasReady: false }, [
 testAdmit(restartNode, WELL, [
   ['it runs', seen(secure('cp-1', RUNNING, boot('1'))), 'go'],
   ['its boot hangs', seen(secure('cp-1', stage('booting'), boot('1'))), 'go'],
-  ['it has rebooted already', seen(secure('cp-1', stage('booting'), boot('2'))), 'to have its place again'],
+  ['it has rebooted already', seen(secure('cp-1', stage('booting'), boot('2'))), 'to recover from its reboot'],
   ['it is being upgraded', seen(secure('cp-1', stage('upgrading'), boot('1'))), 'to finish upgrading'],
   ['away', seen(away('cp-1')), 'to answer'],
 ]);
@@ -67,7 +67,7 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
     'it is back with the version of before',
     seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), { talos: read('v1.13.8', 'test') })),
     'done',
-    'another boot, and runs v1.13.8',
+    'has rebooted, and runs v1.13.8',
   ],
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'), TALOS)), 'pending', 'to reboot'],
 ]);

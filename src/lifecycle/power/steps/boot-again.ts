@@ -1,7 +1,6 @@
 /**
- * Boots a node again because a person has asked for it: with the same system, or with the one from before its last upgrade. It is done when
- * the node is in another boot than at the time of the plan, and has again what it had then. A run that was killed meanwhile never boots it
- * twice.
+ * Reboots a node on request, into the same image or the previous one. Done when its boot id differs from the plan's and it has recovered its
+ * earlier state. An interrupted run never reboots it twice.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
@@ -27,7 +26,7 @@ import {
 import type { NodeStep } from '../../core/step/step.ts';
 import { assertWayBack, bootingImage } from '../../talos-upgrade/index.ts';
 
-/** The boot that the node is in when the plan is made, and what it must have again after the next one. */
+/** The node's boot id at planning time, and the state that it must recover after the reboot. */
 export type BootArguments = {
   bootId: string;
   talos: string;
@@ -39,7 +38,7 @@ export type BootArguments = {
 
 type BootStep = NodeStep<BootArguments & { drain?: false }>;
 
-/** The parts that both kinds share. */
+/** Defines the behaviour shared by `restart-node` and `roll-back`. */
 function bootAgain(
   kind: string,
   words: Pick<StepKind<BootStep>, 'describe'> & Required<Pick<StepKind<BootStep>, 'outcome'>>,
@@ -51,7 +50,7 @@ function bootAgain(
     scope: 'node-and-control-planes',
     reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode'],
     readsKubernetes: true,
-    // Talos takes a few minutes to stop the pods, and a server's firmware ten. Another node may be disrupted before.
+    // Allows a few minutes to stop pods, ten for server firmware, and time to wait for another node's disruption.
     deadlineMs: 45 * 60_000,
     traits: ({ args }) => ({ drains: args.drain !== false }),
     ...words,
@@ -94,7 +93,7 @@ export const rollBack = bootAgain(
       does: ['drain', `reboot from ${args.talos} into the previous Talos`],
     }),
   },
-  // Nothing tells which installer has written the previous image.
+  // The installer of the previous image is unknown.
   (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
   assertWayBack,
 );
@@ -111,7 +110,7 @@ async function rollBackNode({ name, session, options }: OpenNode): Promise<void>
       `${name} has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image`,
       {
         cause: reason,
-        hint: 'It runs as before. Another version is written as `talos:` into the file.',
+        hint: 'The node is unchanged. To run another version, set `talos:` in the file.',
       },
     );
   }
@@ -134,33 +133,29 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
     mayWaitForCni: step.args.cni === 'none',
     isCordoned: step.args.cordoned,
   });
-  return missing ?? done(`it is in another boot, and runs ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
+  return missing ?? done(`it has rebooted, and runs ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
 }
 
 export function admitInSameBoot(step: BootStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
-  if (valueOf(node.facts.bootId) !== step.args.bootId) return wait(`${step.node} to have its place again`);
+  if (valueOf(node.facts.bootId) !== step.args.bootId) return wait(`${step.node} to recover from its reboot`);
   return whenIdle(step, observation);
 }
 
-/** In which boot it is, and what it has to have again after the next one. */
+/** Captures the node's boot id and the state that it must recover after a reboot. */
 export function bootOf({ input }: Draft, { spec, seen }: Target): BootArguments {
   const bootId = valueOf(seen.facts.bootId);
   if (bootId === undefined)
-    throw new IchorError(
-      'failed',
-      `${seen.node} does not tell its boot id, without which its reboot could not be seen`,
-      {
-        hint: 'Nothing was changed. Try again when it has finished booting.',
-      },
-    );
+    throw new IchorError('failed', `${seen.node} does not report its boot id, which is needed to detect the reboot`, {
+      hint: 'Nothing was changed. Try again when it has finished booting.',
+    });
   const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const { cni, cordoned } = placeArguments(input.cluster, spec, seen);
   return {
     bootId,
     talos: valueOf(seen.facts.talos) ?? 'unknown',
-    // A node that is rebooted because it is ill need not be better than it was.
+    // An unhealthy node only has to return to its previous state.
     wasVoter: isVoter(seen),
     wasReady: registered !== undefined && (registered.ready || registered.waitsForCni),
     cni,

@@ -1,6 +1,6 @@
 /**
- * Brings a dead node back to maintenance without hands. The boot server serves its machine one boot that wipes the system disk. Talos then
- * restarts, and the next boot from the network waits in maintenance.
+ * Returns a dead node to maintenance mode unattended. The boot server serves one boot that wipes the system disk; Talos then restarts, and the
+ * next network boot enters maintenance mode.
  */
 import { releaseBoot, switchMachine } from '../switch-machine.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -38,13 +38,13 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
   if (seen !== undefined && isAnswering(seen))
     return failed(
       `${node} answers again, and did not boot from the network`,
-      'Nothing was wiped, and the order is taken back. `ichor reset` wipes a node that answers.',
+      'Nothing was wiped, and the wipe request is cancelled. `ichor reset` wipes a node that answers.',
     );
   const hint = '`ichor serve netboot` shows whether the machine has asked, and `ichor doctor netboot` why not.';
   return { ...awaitTalos(step, seen), waitingFor: `${node} to boot from the network`, hint };
 }
 
-/** The first boot has used the override up, and the firmware's own order may not have the network. */
+/** Sets the boot override again: the wiping boot consumed it, and the firmware's boot order may not include the network. */
 export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'http' }>>({
   kind: 'boot-wiped',
   scope: 'node',
@@ -55,7 +55,7 @@ export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'h
   judge(step, observation, _, accepted = 0) {
     const seen = nodeIn(observation, step.node);
     if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance at ${seen.reached.address}`);
-    // A server that is armed for it gives it its config at once.
+    // An armed boot server gives the machine its config immediately.
     if (seen?.reached.kind === 'secure') return done('answers with a config');
     return accepted === 0 ? due(`${step.node} to wipe its disk`) : awaitTalos(step, seen);
   },

@@ -1,6 +1,6 @@
 /**
- * Restarts a machine through its firmware, with a choice of what it boots or without. It is done when Talos answers from another boot. Talos
- * itself reboots by kexec, which no boot override reaches, so a node that runs is asked for a real restart.
+ * Restarts a machine through its firmware, optionally from a chosen boot source, and waits for Talos to answer from a new boot. A running node
+ * is asked for a power cycle, because Talos' default kexec bypasses boot overrides.
  */
 import type { BootSource } from '../../../providers/power/port.ts';
 import { changeNode } from '../../core/step/change-node.ts';
@@ -40,7 +40,7 @@ export const powerCycleStep = defineStep<CycleStep>({
       (await whyNotCleared(step.args, context)) ??
       switchMachine(step.node, context, (machine) => restart(step, machine, context)),
   },
-  // The firmware's setup gives no sign, so the step ends before the choice is used.
+  // Keep the override for `bios`: firmware setup cannot be observed, so the step ends before the override is used.
   afterwards: async (step, tools, isDone) => (isDone && step.args.from === 'bios' ? [] : releaseBoot(step, tools)),
 });
 
@@ -52,7 +52,7 @@ export async function restart(
 ): Promise<ActionOutcome | undefined> {
   const { from, url, was, force } = step.args;
   const choice = from && { source: from, url };
-  // Before the power is touched: a choice that fails must not leave the machine off.
+  // Set the boot override before cutting power, so that a failure does not leave the machine off.
   const by = choice && (await nextBoot.choose(choice, call, { wipes }));
   const menu = by === undefined ? from : undefined;
   const mayAskTalos = was === 'secure' && !force && choice !== undefined;
@@ -64,13 +64,13 @@ export async function restart(
   }
   const left = await control.cycle(call, {
     isGentle: mayAskTalos,
-    // An IPMI BMC may have forgotten the choice by now. It was set once, so the machine starts in any case.
+    // Set the override again, since an IPMI BMC may have dropped it. Errors are ignored so that the machine still starts.
     whileOff: async () => void (by && choice && (await nextBoot.override(choice, call).catch(() => undefined))),
   });
   return left === undefined && menu === undefined ? undefined : askPerson(spec, left, menu);
 }
 
-/** In maintenance an older Talos does not tell its boot id, but it makes a new certificate at each boot. */
+/** Identifies the current boot. An older Talos reports no boot id in maintenance mode, but generates a new certificate on each boot. */
 export function bootMarkOf({ reached, facts }: NodeObservation): string | undefined {
   return valueOf(facts.bootId) ?? (reached.kind === 'maintenance' ? reached.fingerprint : undefined);
 }
@@ -99,7 +99,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   }
   const { wasVoter = false, wasReady = false, cni, cordoned = false } = args;
   const place = { isVoter: wasVoter, isReady: wasReady, mayWaitForCni: cni === 'none', isCordoned: cordoned };
-  // A node that was ill need not be better than it was.
+  // An unhealthy node only has to return to its previous state.
   const missing = wasVoter || wasReady ? awaitPlace(seen, place) : undefined;
   return missing === undefined
     ? done('Talos answers from another boot')

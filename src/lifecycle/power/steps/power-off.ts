@@ -12,12 +12,12 @@ import type { NodeStep } from '../../core/step/step.ts';
 import type { Traits } from '../../core/step/traits.ts';
 
 export type CutArguments = PowerArguments & {
-  /** How the machine was met when the plan was made. */
+  /** How the machine answered at planning time. */
   was: 'secure' | 'other' | 'silent';
   isPlane: boolean;
-  /** Without a drain, whatever the node is doing. */
+  /** Skips the drain and does not wait for the node to be idle. */
   force: boolean;
-  /** It may be what brings the Kubernetes API back, so it does not wait for a Lease that cannot be written. */
+  /** The step may restore the Kubernetes API, so it does not wait for an unwritable Lease. */
   repairs: boolean;
 };
 
@@ -71,11 +71,11 @@ function judgeOff(
   if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
   if (accepted === 0) return cameBack(step, observation) ?? due(`${step.node} to be powered off`);
   const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);
-  // An order that was read back is not given twice.
+  // Drop `isDue`, so that a power command that the device confirmed is not repeated.
   return silence.kind === 'pending' ? { kind: 'pending', waitingFor: silence.waitingFor } : silence;
 }
 
-/** The plan of a silent node has no drain. */
+/** Fails the step if a silent node answers again, because its plan includes no drain. */
 export function cameBack({ node, args }: NodeStep<CutArguments>, observation: Observation): Judgement | undefined {
   const seen = nodeIn(observation, node);
   if (args.was !== 'silent' || seen === undefined || !isAnswering(seen)) return undefined;
@@ -99,7 +99,7 @@ export function admitCut(step: NodeStep<CutArguments>, observation: Observation)
   return was === 'secure' && !force ? whenIdle(step, observation) : GO;
 }
 
-/** Drains a node that runs. Undefined when it may go. */
+/** Drains a running node. Returns undefined once its power may be cut. */
 export async function whyNotCleared(
   { was, force }: CutArguments,
   context: StepContext,

@@ -8,14 +8,14 @@ import { defineStep, done, due, type Judgement } from '../../core/step/step-kind
 import type { NodeStep } from '../../core/step/step.ts';
 
 export type PowerArguments = {
-  /** `Redfish`, or `hand`. */
+  /** The power method's title, such as `Redfish`, or `hand` if the user does it. */
   by: string;
   /** How long Talos may take to answer. */
   bootMs: number;
   console?: string;
 };
 
-/** `patienceMs` ends each wait long before. */
+/** A backstop only: each wait's `patienceMs` expires much earlier. */
 export const POWER_DEADLINE_MS = 6 * 3_600_000;
 
 export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
@@ -44,11 +44,11 @@ function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: O
   const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
   if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
-  // Each method has had two tries by then.
+  // Six calls give each power method two attempts.
   return { ...awaitTalos(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
 }
 
-/** The text stays the same while it waits, so that `patienceMs` counts. */
+/** The wait reason must stay constant, since `patienceMs` restarts when it changes. */
 export function awaitTalos(
   { node, args }: NodeStep<PowerArguments>,
   seen: NodeObservation | undefined,

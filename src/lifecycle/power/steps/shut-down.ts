@@ -1,7 +1,4 @@
-/**
- * Switches a node off. It is done when there is no sign of the machine any more, not when the call was answered: Talos stops the pods
- * first.
- */
+/** Shuts a node down. The step is done only when the machine stops responding, since Talos first stops the pods. */
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode } from '../../core/step/change-node.ts';
@@ -11,7 +8,7 @@ import type { NodeStep } from '../../core/step/step.ts';
 import { isOff } from '../../vms/index.ts';
 
 type ShutdownStep = NodeStep<{
-  /** Without a drain. */
+  /** Skips the drain. */
   force: boolean;
   /** All nodes are switched off. */
   endsCluster?: true;
@@ -24,7 +21,7 @@ export const shutDown = defineStep<ShutdownStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'virtualMachine', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // The drain ends after 5 minutes, the pods after 3 more. Another node may be disrupted before.
+  // Allows 5 minutes for the drain, 3 to stop pods, and time to wait for another node's disruption.
   deadlineMs: 45 * 60_000,
   traits: ({ args }) => ({
     sharesOutage: args.endsCluster === true,

@@ -1,4 +1,4 @@
-/** Begins etcd again, on one control plane, with a database that was saved before. No other may have etcd data then. */
+/** Starts etcd on one control plane from a saved database. No other control plane may have etcd data at that point. */
 import { IchorError } from '../../../base/errors.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from '../../bring-up/index.ts';
@@ -28,7 +28,7 @@ function judge(step: RecoverStep, observation: Observation, before?: Observation
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   const problem = etcd?.kind === 'none' ? etcd.problem : etcd?.kind === 'silent' ? etcd.why : undefined;
   const [refusal] = /error (?:verifying|recovering from the) snapshot.*/s.exec(problem ?? '') ?? [];
-  // Before this run's call, it is about the file of an earlier run.
+  // Until this run has made its call, the error refers to an earlier run's file.
   if (refusal === undefined || accepted === 0) return bootstrapEtcd.judge(step, observation, before, accepted);
   return failed(
     `Talos on ${step.node} cannot restore ${step.args.snapshot}: ${refusal}`,

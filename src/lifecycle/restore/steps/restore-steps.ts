@@ -1,6 +1,6 @@
 /**
- * The steps around a restore of etcd. None of them takes turns or drains: the plan gives the whole cluster up by a consent, and eviction would
- * go by data that is about to be replaced, or that running pods no longer match.
+ * The supporting steps of an etcd restore. They ignore disruption limits and never drain: the user has consented to a full outage, and
+ * evictions would rely on data that is about to be replaced or no longer matches the running pods.
  */
 import { map, text } from '../../../kubernetes/objects.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
@@ -60,7 +60,7 @@ export const rebootWatchers = defineStep<NodeStep>({
   },
 });
 
-/** For a worker whose reboot has to wait for its turn: its kubelet must not run pods by the replaced data that long. */
+/** Restarts the kubelet of a worker that is queued for its reboot, so that it does not act on stale data meanwhile. */
 export const refreshKubelet = defineStep<NodeStep>({
   kind: 'refresh-kubelet',
   scope: 'node',
@@ -75,14 +75,14 @@ export const refreshKubelet = defineStep<NodeStep>({
   },
 });
 
-/** The Node in the backup says Ready, whatever the machine does now: only a report from its present boot counts. */
+/** A restored Node has the backup's Ready status, so only a kubelet report from the current boot counts. */
 export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
   ...nodeReady,
   kind: 'node-rejoined',
   reads: [...nodeReady.reads, 'bootId'],
   judge(step, observation) {
     const judgement = nodeReady.judge(step, observation);
-    // Its kubelet has started since the old data went, so it does register.
+    // No replan is needed: the kubelet started after the old data was removed, so it will register.
     if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
     const facts = nodeIn(observation, step.node)?.facts;
     const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
@@ -125,7 +125,7 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
       for (const id of args.ids) {
         const place = { apiVersion: 'v1', plural: 'secrets', namespace: 'kube-system', name: `bootstrap-token-${id}` };
         const secret = await objects.get(place, { signal });
-        // One that expires was made by somebody else.
+        // Keep a token that has an expiry, since Talos did not create it.
         if (secret !== undefined && text(map(secret, 'data'), 'expiration') === undefined)
           await objects.remove(place, secret.metadata.uid, { signal });
       }
@@ -134,7 +134,7 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
   },
 });
 
-/** For a call that returns when its work is done, and does no harm when it is made twice. */
+/** Builds the judge for a call that is synchronous and idempotent. */
 function doneOnceCalled(evidence: string) {
   return (step: Step, _observation: Observation, _before?: Observation, accepted = 0): Judgement =>
     accepted === 0 ? due(step.waitingFor) : done(evidence);

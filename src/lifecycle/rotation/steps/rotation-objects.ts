@@ -1,4 +1,4 @@
-/** What a rotation does inside Kubernetes: bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
+/** The rotation steps that act inside Kubernetes: on bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
 import { monotonic, sleep } from '../../../base/system.ts';
 import { unless } from '../../../kubernetes/errors.ts';
 import { texts } from '../../../kubernetes/objects.ts';
@@ -50,7 +50,7 @@ export const awaitToken = defineTask({
   },
 });
 
-/** Talos never removes it, and it never expires. */
+/** The old token's Secret never expires, and Talos never removes it. */
 export const removeOldToken = defineTask({
   kind: 'remove-bootstrap-token',
   does: 'delete the Secret of the old bootstrap token',
@@ -62,11 +62,11 @@ export const removeOldToken = defineTask({
     const found = await objects.get(place, { signal });
     if (found === undefined) return undefined;
     await objects.remove(place, found.metadata.uid, { signal });
-    return `the Secret ${place.name} to go`;
+    return `the Secret ${place.name} to be deleted`;
   },
 });
 
-/** The API server stores an unchanged object again when another key than the first has encrypted it. */
+/** An empty patch is enough: the API server rewrites any object that is not encrypted with the first key. */
 export const rewriteSecrets = defineTask({
   kind: 'rewrite-secrets',
   does: 'encrypt every Secret with the new key',
@@ -110,7 +110,7 @@ export const awaitTokensRead = defineTask({
   run: (_, { clock, signal }) => sleep(clock, 90_000, signal),
 });
 
-/** A workload that was broken before must not keep the old CA alive. */
+/** Limits the wait for a rollout, so that an already broken workload cannot block the removal of the old CA. */
 const ROLLOUT_MS = 5 * 60_000;
 
 export const restartWorkloads = defineTask({

@@ -14,14 +14,14 @@ import { kubeletStart, notReached } from './send-secrets.ts';
 
 const REBOOT_MS = 45 * 60_000;
 
-/** For the trustd token up to Talos 1.13. */
+/** Reboots a node to apply the trustd token, as Talos 1.13 and earlier require. */
 export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
   kind: 'reboot-for-token',
   scope: 'node-and-control-planes',
   reads: ['stage', 'rotation', 'bootId', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: REBOOT_MS,
-  // The node's steps for further secrets wait for the reboots of all others.
+  // Needed because this node's later steps wait for all other nodes' reboots.
   traits: () => ({ endsOutage: true }),
   describe: ({ node }) => `reboot ${node} with the new trustd token`,
   outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),
@@ -31,8 +31,8 @@ export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
 });
 
 /**
- * Members with different CAs cannot talk, so all control planes reboot at once, and none waits for etcd. The majority is given up by
- * the consent of the plan; the rules for one node at a time would wait for ever.
+ * Members with different CAs cannot communicate, so all control planes reboot at once without waiting for etcd. The plan's consent covers the
+ * loss of quorum; rebooting one at a time would deadlock.
  */
 export const rebootForEtcdCa = defineStep<NodeStep>({
   kind: 'reboot-for-etcd-ca',

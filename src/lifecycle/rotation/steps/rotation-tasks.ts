@@ -1,4 +1,4 @@
-/** The steps with which a rotation begins and ends: the bundle is written, and the old secret is tried. */
+/** The first and last steps of a rotation, which write the bundle and test that the old secrets are rejected. */
 import { controlPlanes } from '../../../spec/model.ts';
 import type { SecretChange } from '../../../talos/secrets-bundle.ts';
 import { changeOf, rotationOf } from '../../core/step/rotation-tools.ts';

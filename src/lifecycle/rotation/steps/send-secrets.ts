@@ -1,4 +1,4 @@
-/** Brings one node to the next stage of a rotation: with a changed config at once, or with one that is staged for its next boot. */
+/** Advances one node to the next stage of a rotation, by applying or staging a changed config. */
 import { IchorError } from '../../../base/errors.ts';
 import {
   monotonicTime,
@@ -22,7 +22,7 @@ import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 
-/** `stages` has one entry for each of `secrets`. `does` is the step in words. */
+/** `stages` has one entry per item of `secrets`. `does` is the step's description. */
 type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;
 
 export const sendSecrets = defineStep<SendStep>({
@@ -38,9 +38,9 @@ export const sendSecrets = defineStep<SendStep>({
   action: { admit: whenIdle, run: onNode(send) },
 });
 
-/** Controllers need a moment until they restart what uses a secret. */
+/** How long Talos' controllers may take to restart the services that use a secret. */
 const FOLLOW_MS = 3_000;
-/** Talos reports no change of the kubelet's secrets. It has restarted the kubelet by then, or sees no reason to. */
+/** How long to wait for a kubelet restart. Talos does not report changes to the kubelet's secrets, but restarts it within this time if needed. */
 const KUBELET_MS = 30_000;
 
 function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {

@@ -1,4 +1,4 @@
-/** Records, on the user's word, that a node runs the installer of the file. Nothing is sent to the node. */
+/** Records the user's confirmation that a node runs the file's installer. Nothing is sent to the node. */
 import { installerState } from '../../../observe/facts/installer.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
 import { recordInstaller } from '../record-installer.ts';

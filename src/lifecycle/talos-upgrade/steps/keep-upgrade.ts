@@ -1,6 +1,6 @@
 /**
- * Waits for the end of an upgrade that an earlier run has begun: until Talos keeps the new version, or goes back to the one before. A node that has gone back
- * is Ready again, and the rollout would go on with the version that it could not boot.
+ * Waits until Talos keeps or reverts an upgrade that an earlier run began. A reverted node becomes Ready too, so without this step the rollout
+ * would continue with a version that failed to boot.
  */
 import { compareVersions, isAtLeastMinor } from '../../../catalog/version.ts';
 import { tablesOf } from '../../../catalog/versions.ts';
@@ -19,7 +19,7 @@ export const keepUpgrade = defineStep<KeepStep>({
   scope: 'node',
   reads: [...nodeReady.reads, 'talos', 'schematic', 'mayFallBack', 'bootFailure'],
   readsKubernetes: true,
-  // Talos gives a boot 70 minutes before it goes back.
+  // Talos allows a boot 70 minutes before it reverts.
   deadlineMs: 90 * 60_000,
   traits: () => ({ endsEarlierRun: true }),
   outcome: ({ args }) => ({ change: 'upgrade', does: [`finish the upgrade to ${args.talos}`] }),
@@ -33,7 +33,7 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
   if (talos === undefined) return;
-  // An earlier minor than that of the file is a stage on the way.
+  // A minor below the file's is an intermediate stage, not an abandoned version.
   const isGivenUp = isAtLeastMinor(talos, tablesOf(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
   const step = keepUpgrade.make(draft, {
     node: node.name,
@@ -62,13 +62,13 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   if (talos !== wanted || (schematic !== undefined && schematic !== (step.args.schematic ?? schematic))) {
     const why = failure === undefined ? '' : `: ${failure}`;
     const message = `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${why}`;
-    // The file has another version by now; what is left to do is not what was planned.
+    // The file no longer asks for the failed version, so replan instead of failing.
     if (step.args.isGivenUp === true) return { kind: 'replan', why: message };
     const hint = 'No other node is taken down. Correct the cause in the file, then run this again.';
     return { kind: 'failed', code: 'failed', message, hint };
   }
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
   if (failure !== undefined) return pending(`${step.node} to go back: its first boot of ${wanted} failed: ${failure}`);
-  // Without a CNI, Talos is never ready, and never decides.
+  // Without a CNI, Talos never becomes ready and never commits the upgrade, so joining is enough.
   return nodeReady.judge(step, observation);
 }

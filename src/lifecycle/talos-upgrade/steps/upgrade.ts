@@ -1,6 +1,6 @@
 /**
- * Brings a node to another image: version, extensions, kernel arguments. Done when the node itself says that it runs it, has its place
- * in etcd again, and Kubernetes calls it Ready: an accepted call proves nothing, and a node may come back as it was.
+ * Upgrades a node to another image (version, extensions or kernel arguments). Done when the node reports that image, is back in etcd and is
+ * Ready. An accepted call is not enough, since the node may boot its old image.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
@@ -49,14 +49,14 @@ export type UpgradeStep = NodeStep<
       removedArgs: Texts;
       /** Parts of the config that the image needs. */
       needs: Texts;
-      /** Those that only the new Talos knows: the node gets them while its first boot waits for them. */
+      /** Config documents that only the new Talos knows. They are sent during its first boot, which waits for them. */
       afterBoot?: Texts;
       /** An earlier run has brought another control plane to this version. */
       isResumed?: true;
       /** An earlier run has installed the image, and the node has not booted it yet. */
       isInstalled?: true;
       persistentBoot?: true;
-      /** The node reports the same with either image, so the record of its installer tells them apart. */
+      /** The node's reported facts are the same for both images, so only the installer record distinguishes them. */
       isByRecord?: true;
       /** The step only announces the upgrade that follows the node's boot. */
       isAfterBoot?: true;
@@ -81,7 +81,7 @@ export const upgrade = defineStep<UpgradeStep>({
     'isUpgradeBoot',
   ],
   readsKubernetes: true,
-  // Talos gives a boot 70 minutes before it goes back to the version before. The pull of the installer may take 20, a drain and a server's firmware 10 each.
+  // Allows 70 minutes for Talos to revert a failed boot, 20 for the installer pull, and 10 each for the drain and server firmware.
   deadlineMs: 110 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
@@ -97,10 +97,10 @@ export const upgrade = defineStep<UpgradeStep>({
   describe,
   judge,
   action: {
-    // Before it begins the node looks into the image and asks every member of etcd.
+    // The node inspects the image and queries every etcd member before it starts.
     settleMs: 30_000,
     admit,
-    // It reboots.
+    // The upgrade reboots the node.
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
   },
 });
@@ -114,7 +114,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
     ...args.addedArgs.map((text) => `add kernel argument ${text}`),
     ...args.removedArgs.map((text) => `remove kernel argument ${text}`),
   ];
-  // An overlay or the order of kernel arguments may differ: the reason says all that is known.
+  // If only an overlay or the order of kernel arguments differs, show the step's reason instead.
   const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
   return {
     goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
@@ -151,7 +151,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
   const node = nodeIn(observation, step.node);
   if (node === undefined) return pending(`${step.node} to be observed`);
   if (node.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
-  // While it is away another machine may answer where it did: a VIP moves, a lease is given anew.
+  // Keep waiting even if another machine answers, since a VIP or DHCP lease may move while the node is down.
   if (node.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again (${node.reached.why})`,
@@ -178,7 +178,7 @@ function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
   return step.args.afterBoot !== undefined && isBooting && driftOf(step, node).kind === 'same';
 }
 
-/** It runs what is wanted; whether it has its place again. */
+/** Checks that a node which runs the desired image has recovered. */
 function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
   const missing = awaitHealthyPlace(step, node);
   if (missing !== undefined) return missing;
@@ -211,14 +211,14 @@ function cameBackAsItWas(step: UpgradeStep, node: NodeObservation, text: readonl
   };
 }
 
-/** Unknown facts are no reason to begin. */
+/** Admits the upgrade only when all the facts that it depends on have been read. */
 function admit(step: UpgradeStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (waitsForDocuments(step, node)) return GO;
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return wait(`${step.node} to be running`);
-  // It may have come this far already and only not be ready yet: it is never asked for what it runs.
+  // Never upgrade a node to the image that it already runs; it may just not be ready yet.
   const image = driftOf(step, node);
   if (image.kind !== 'differs')
     return {
@@ -273,9 +273,8 @@ function runsText(node: NodeObservation): string {
 }
 
 /**
- * The node pulls the installer first, so that a registry that it cannot reach is found out before anything is taken away. Then it gets the
- * documents that the image needs, for its next boot, and is drained and upgraded. No call of Talos keeps two control planes from going at
- * once: the engine does.
+ * Pulls the installer first, to detect an unreachable registry before any disruption. Then stages the config that the image needs, drains the
+ * node and upgrades it. The engine, not Talos, keeps two control planes from upgrading at once.
  */
 async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const seen = nodeIn(context.observation, node.name);
@@ -287,7 +286,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   const isInstalled = !isLegacy && (await isWritten(node, image));
   await storeForNextBoot(step, node, context);
   if (isLegacy) return upgradeByLegacyCall(step, context, node);
-  // After the drain, which may wait for long or fail: once the installer has run, any reboot starts the new image.
+  // Install only after the drain, which may stall or fail, because any reboot after the install starts the new image.
   const clearing = await context.clearNode(async () => {
     if (isInstalled) return;
     context.report(`${node.name} runs the installer`);
@@ -327,9 +326,9 @@ async function upgradeByLegacyCall(
   if (clearing.kind === 'retry') return clearing;
   context.report(`${node.name} upgrades`);
   try {
-    // Of a drained node Talos' own drain finds nothing. Where the pods have to stay only a staged upgrade does without it. But that one
-    // installs while the API is closed, and a boot server that follows the disk would go on serving the old version.
-    // Its second boot also takes no reboot mode: only the file's key, by its sysctl, keeps that one from kexec.
+    // Talos runs its own drain, which only a staged upgrade skips, so stage if the pods must stay. There are two exceptions. A staged upgrade
+    // installs while the API is closed, so a boot server would keep serving the old version. Its second boot also ignores the reboot mode;
+    // only the file's setting, through its sysctl, prevents kexec there.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
     return await bootingImage(context, node.name, recordOf(step, context), async () => {
       const { actorId } = await node.session.upgrade(
@@ -344,8 +343,8 @@ async function upgradeByLegacyCall(
 }
 
 /**
- * An extension's service that finds no document keeps the boot from ending. What is missing is stored where the next boot reads it: image
- * and documents take effect together, and so do changes that need a reboot. An earlier run that was killed may have done it already.
+ * Stages the config that the image needs, since an extension service without its document blocks the boot. Changes that need a reboot are
+ * staged too, so that all take effect together. A killed run may have done this already.
  */
 async function storeForNextBoot(
   step: UpgradeStep,

@@ -7,7 +7,7 @@ import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts
 import { isOff } from '../../vms/index.ts';
 import { removeMarks } from '../rebuild-marks.ts';
 
-/** Whether all is known that decides about its wipe: what it would lose, and whether a rebuild has made it. */
+/** True once the facts needed to plan the wipe are read: what the machine would lose, and whether it has a rebuild mark. */
 export function isSettled(seen: NodeObservation): boolean {
   const { reached, facts } = seen;
   const needed = reached.kind === 'secure' ? [facts.config, facts.bootId, facts.volumes] : [];
@@ -20,14 +20,14 @@ export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: bo
   kind: 'await-machine',
   scope: 'node',
   reads: ['stage', 'config', 'bootId', 'volumes', 'disks', 'systemDisk', 'virtualMachine'],
-  // An install, and the firmware of a server.
+  // Allows for an install and slow server firmware.
   deadlineMs: 30 * 60_000,
   traits: () => ({ preparesPlan: true }),
   describe: ({ node }) => `wait until ${node} answers`,
   outcome: () => ({ does: ['wait for an answer, then plan its wipe'] }),
   judge({ node, args }, observation) {
     const seen = nodeIn(observation, node);
-    // The reset of an earlier run may end so.
+    // An earlier run's reset may have powered the machine off.
     const isGone = seen?.reached.kind === 'unreachable' && (args.maySwitchOff || isOff(seen));
     if (isGone) return { kind: 'replan', why: 'it is off' };
     if (seen === undefined || seen.reached.kind === 'unreachable') return pending(`${node} to answer`, args.hint);
@@ -37,7 +37,7 @@ export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: bo
   },
 });
 
-/** With the marks of an earlier rebuild, the next run would take a half-wiped cluster for a new one. */
+/** Removes an earlier rebuild's marks, which would make the next run mistake a half-wiped cluster for a rebuilt one. */
 export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
   kind: 'remove-rebuild-marks',
   scope: 'node',

@@ -1,7 +1,7 @@
 /**
- * Wipes disks or volumes of a node because a person has asked for it. Without its config the node is done when it waits in maintenance, or is off; with it
- * when it is back. Talos says only in the events of that very run why a reset has failed: they are followed. The wipe itself comes after the API
- * has stopped, so its failure is in no event: the node reboots, also when it was to switch off.
+ * Wipes a node's disks or volumes on request. Done when the node is in maintenance mode or off, or has recovered if it kept its config. The
+ * step follows Talos' events, the only record of why a reset failed. The wipe itself runs after the API stops, so a failure there emits no
+ * event; the node just reboots, even if it should have powered off.
  */
 import { IchorError } from '../../../base/errors.ts';
 import {
@@ -27,21 +27,21 @@ export type ResetStep = NodeStep<
       end: ResetEnd;
       graceful: boolean;
       leavesEtcd: boolean;
-      /** It has the only copy of etcd. */
+      /** The node has the only copy of etcd. */
       endsEtcd?: true;
-      /** Silence does not end it, even without a system disk. */
+      /** The machine must answer after the wipe, even without a system disk. */
       mustAnswer?: true;
-      /** The whole cluster ends. */
+      /** The reset is part of a cluster teardown. */
       givesUpQuorum?: true;
-      /** What the call names. */
+      /** `volumes`, `disks` and `systemDisk` are the targets in the Talos request. */
       volumes: Texts;
       disks: Texts;
       systemDisk: boolean;
-      /** What goes with that. Partitions by their UUIDs. */
+      /** Everything that is erased as a result. `partitions` holds UUIDs. */
       lostVolumes: Texts;
       lostDisks: Texts;
       partitions: Texts;
-      /** As the user has named it. */
+      /** Display names of the wiped volumes and disks. */
       wipes: Texts;
       silenceMs: number;
     }
@@ -55,7 +55,7 @@ export const resetNode = defineStep<ResetStep>({
   scope: 'node-and-control-planes',
   reads: ['stage', 'bootId', 'talos', 'etcd', 'kubernetesNode', 'virtualMachine', 'volumes'],
   readsKubernetes: true,
-  // The drain takes 5 minutes at most, leaving etcd as many, and a server's firmware ten.
+  // Allows up to 5 minutes each for the drain and for leaving etcd, and ten for server firmware.
   deadlineMs: 60 * 60_000,
   traits: ({ args }) => ({
     resetsNode: true,
@@ -78,7 +78,7 @@ export const resetNode = defineStep<ResetStep>({
   judge,
   action: {
     settleMs: 60_000,
-    // A reset takes over nothing but a boot: with anything else it would be answered and not done.
+    // A reset can interrupt only a boot. During any other sequence, Talos would accept it and do nothing.
     admit: admitInSameBoot,
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
   },
@@ -123,7 +123,7 @@ export function requestOf(step: Pick<ResetStep, 'args'>): ResetRequest {
   };
 }
 
-/** A machine that is wiped and off is as silent as one that has lost its network. Then only its answer to the call tells them apart. */
+/** A wiped, powered-off machine looks the same as one that lost its network, so silence counts only if the call was accepted. */
 function judge(step: ResetStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const judgement = judgeEnd(step, observation, before);
   const isSilent = nodeIn(observation, step.node)?.reached.kind === 'unreachable';
@@ -139,7 +139,7 @@ function judge(step: ResetStep, observation: Observation, before?: Observation, 
   };
 }
 
-/** Undefined when none of the partitions that the reset drops is seen any more. */
+/** Returns a failure if any partition that the reset should have deleted still exists. */
 function keptPartitions(step: ResetStep, observation: Observation): Judgement | undefined {
   const partitions = step.args.partitions;
   const facts = nodeIn(observation, step.node)?.facts;
@@ -154,7 +154,7 @@ function keptPartitions(step: ResetStep, observation: Observation): Judgement | 
   };
 }
 
-/** Another boot proves no wipe: the node may have been restarted by somebody else. A partition that was dropped does. */
+/** A deleted partition proves the wipe. A reboot does not, since someone else may have restarted the node. */
 function whyNotWiped(step: ResetStep, observation: Observation, accepted: number): Judgement | undefined {
   const partitions = step.args.partitions;
   if (partitions.length > 0)
@@ -185,7 +185,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   );
 }
 
-/** Only a hypervisor tells a machine that is off from one that reboots. Any other has to stay silent for as long as a reboot takes. */
+/** Only a hypervisor can confirm that a machine is off and not rebooting. Other machines must stay silent for the length of a reboot. */
 function judgeOff(step: ResetStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   const id = node && valueOf(node.facts.bootId);
@@ -208,14 +208,14 @@ function staysSilent(step: ResetStep, observation: Observation): boolean {
   return last !== undefined && !last.isUp && monotonicTime(observation) - last.since >= step.args.silenceMs;
 }
 
-/** It has no place to come back to: it waits for a bootstrap. */
+/** Judges the reset of the only etcd member, which has no cluster to rejoin and waits for a bootstrap. */
 function judgeAlone(step: ResetStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return judgeBoot(step, observation);
   const id = valueOf(node.facts.bootId);
   const etcd = valueOf(node.facts.etcd);
   if (id === undefined || id === step.args.bootId || etcd === undefined) return due(`${step.node} to be wiped`);
-  return etcd.kind === 'none' ? done('it is in another boot, without etcd') : judgeSecure(step, node);
+  return etcd.kind === 'none' ? done('it has rebooted, without etcd') : judgeSecure(step, node);
 }
 
 function judgeSecure(step: ResetStep, node: NodeObservation): Judgement {

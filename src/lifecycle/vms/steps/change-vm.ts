@@ -1,6 +1,6 @@
 /**
- * Gives a VM the hardware of the file: while it runs, on trial for its network card, or between a stop and a start. A step is done when
- * Proxmox reports its settings as in effect; a pending value does not count.
+ * Changes a VM's hardware to match the file: live, as a trial for network cards, or with a stop and start. A step is done when Proxmox reports
+ * the settings as active, not pending.
  */
 import { monotonic, sleep } from '../../../base/system.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -23,9 +23,9 @@ import {
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { judgeVm, type VmArguments } from './vm-teardown.ts';
 
-/** `keys` as in the file, and `changes` in words. */
+/** `keys` holds the setting names from the file, and `changes` their descriptions. */
 type ChangeStep<More = unknown> = NodeStep<VmArguments & { keys: Texts; changes: Texts } & More>;
-/** `isServing`: the node runs its config, and must have its place in the cluster again afterwards. */
+/** `isServing` means that the node is configured and must be healthy again afterwards. */
 type DisruptiveStep = ChangeStep<PlaceArguments & { isServing: boolean }>;
 
 export const adoptVm = defineStep<NodeStep<VmArguments>>({
@@ -66,7 +66,7 @@ const disruptive = {
   scope: 'node-and-control-planes',
   reads: ['virtualMachine', 'stage', 'bootId', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // A drain, a shutdown and a boot, and another node may be disrupted before.
+  // Allows for a drain, a shutdown, a boot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
 } as const;
 
@@ -142,7 +142,7 @@ function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
   return (step.args.isServing ? awaitHealthyPlace(step, node) : undefined) ?? inEffect(step);
 }
 
-/** A node that is away already disturbs nothing more, and this step may be what brings it back. */
+/** An unreachable node is admitted at once: it is already down, and this step may repair it. */
 function admit(step: DisruptiveStep, observation: Observation): Admission {
   return nodeIn(observation, step.node)?.reached.kind === 'secure' ? admitWithVoters(step, observation) : GO;
 }
@@ -151,7 +151,7 @@ function admit(step: DisruptiveStep, observation: Observation): Admission {
 const TRIAL_MS = 90_000;
 const PAUSE_MS = 5_000;
 
-/** On a new connection: an open one would hide a firewall. */
+/** Polls over new connections, since an established one would bypass a firewall change. */
 async function answersAgain(node: string, context: StepContext): Promise<boolean> {
   const { clock, reach, signal } = context;
   for (const end = monotonic(clock) + TRIAL_MS; monotonic(clock) < end;) {

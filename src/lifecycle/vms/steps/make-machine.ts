@@ -1,7 +1,4 @@
-/**
- * Makes a node's virtual machine, or switches on one that was made before. Both are taken as far as they are not, so that a run that was
- * killed in between is gone on with; done is a machine that runs.
- */
+/** Creates or starts a node's VM, and waits until it runs. Both steps do only the missing work, so they resume an interrupted run. */
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { machinesOf, specOf } from '../../core/step/change-node.ts';
 import { defineStep, done, due, pending, type Judgement, type StepAction } from '../../core/step/step-kind.ts';
@@ -18,7 +15,7 @@ const action: StepAction<MachineStep> = {
 const common = {
   scope: 'node',
   reads: ['virtualMachine'],
-  // The Image Factory may have to make the image, and the host to download it.
+  // Allows for the Image Factory to build the image and the host to download it.
   deadlineMs: 60 * 60_000,
   judge,
   action,

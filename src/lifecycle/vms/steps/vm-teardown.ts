@@ -11,7 +11,7 @@ import { defineStep, done, due, failed, pending, type Judgement } from '../../co
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import type { Traits } from '../../core/step/traits.ts';
 
-/** With `givesUpQuorum` the whole cluster ends, and with `hasLeft` the node is out of it: the step takes no turn. */
+/** Disruption limits do not apply with `givesUpQuorum` (the cluster is torn down) or `hasLeft` (the node has left it). */
 export type VmArguments = PlannedVm & { host: string; givesUpQuorum?: true; hasLeft?: true };
 
 type VmStep<More = unknown> = NodeStep<VmArguments & More>;
@@ -20,7 +20,7 @@ const common = {
   scope: 'node-and-control-planes',
   reads: ['virtualMachine', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
-  // The host may have to download an image. Another node may be disrupted before.
+  // Allows for an image download and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
 } as const;
 
@@ -34,7 +34,7 @@ function wipesOf({ lostDisks }: LostDisks): Pick<Traits, 'wipes'> {
   return lostDisks === undefined ? {} : { wipes: { volumes: [], disks: lostDisks } };
 }
 
-/** `judge` gets the VM while it is the planned one. `ifAbsent` is the verdict when no VM has its number. */
+/** Calls `judge` if the VM is still the planned one. Returns `ifAbsent` if no VM has its id. */
 export function judgeVm(
   { node, args }: NodeStep<Pick<PlannedVm, 'vmid' | 'uuid'>>,
   observation: Observation,
@@ -65,13 +65,13 @@ export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
   describe: ({ node, args }) =>
     `check the token's rights${args.purpose === 'replace' ? ', the storages and the image' : ''} for VM ${args.vmid} of ${node}`,
   outcome: () => NO_OUTCOME,
-  // It changes no VM, so there is nothing to observe: the checks have passed when the call has ended.
+  // The step changes nothing observable, so a completed call means that the checks passed.
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(
       step,
       observation,
       () => (accepted > 0 ? done('all checks passed') : due('the checks on Proxmox')),
-      // The task of an earlier run has deleted it meanwhile.
+      // An earlier run's Proxmox task may have deleted the VM meanwhile.
       step.args.purpose === 'delete' ? done('it is deleted') : undefined,
     ),
   action: {

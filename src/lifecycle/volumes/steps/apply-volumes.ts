@@ -1,6 +1,6 @@
 /**
- * Gives a running node the documents of its volumes, without a reboot: Talos makes new volumes at once, and uses other limits at its next
- * boot. Other differences in its config are not changed.
+ * Sends a running node its volume documents and nothing else, without a reboot. Talos creates new volumes at once, and applies changed size
+ * limits at the next boot.
  */
 import { changeNode } from '../../core/step/change-node.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
@@ -8,7 +8,7 @@ import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observ
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 
-/** `volumes` are documents, and `removed` those of them that the file no longer has. `without`: defaults of new clusters that stay off. */
+/** `volumes` holds document names, and `removed` the subset that the file no longer has. `without` lists new-cluster defaults to omit. */
 type VolumesStep = NodeStep<{ volumes: Texts; removed?: Texts; without?: Texts }>;
 
 export const applyVolumes = defineStep<VolumesStep>({

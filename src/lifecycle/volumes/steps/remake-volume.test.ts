@@ -74,7 +74,7 @@ testJudge(relayoutNode, PLANE, [
     'Kubernetes tells its state from before the reset',
     seen(secure('cp-1', SAME, MADE, RUNNING, VOTER, boot('b'), registered({ bootId: 'a' }))),
     'pending',
-    'to speak up after the reboot',
+    'to report after the reboot',
   ],
   ['the old partition', seen(secure('cp-1', SAME, OLD, RUNNING, VOTER, READY)), 'pending', 'to be unmounted'],
   ['in maintenance', seen(maintenance('cp-1')), 'failed', 'without its config'],

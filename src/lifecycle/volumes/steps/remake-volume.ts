@@ -1,7 +1,7 @@
 /**
- * Makes a volume anew, which loses what is on it: Talos never shrinks, moves or encrypts a partition. A user volume is let go, its partition
- * dropped, and made again, all on the running node. EPHEMERAL takes a graceful reset of its label: the node is drained, leaves etcd, and comes
- * back with an empty /var (≥1.12). What Ichor does not do by itself is refused, with the commands.
+ * Recreates a volume and loses its data, since Talos never shrinks, moves or encrypts a partition in place. A user volume is unmounted,
+ * dropped and created again on the running node. EPHEMERAL needs a graceful reset (Talos 1.12 or later): the node is drained, leaves etcd and
+ * returns with an empty /var. Other cases are refused with the manual commands.
  */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
@@ -40,14 +40,14 @@ export type RemakeStep = NodeStep<
       /** Defaults of new clusters that stay off. */
       without?: Texts;
       role: NodeSpec['role'];
-      /** The commands that do it by hand. */
+      /** The commands for recreating the volume manually. */
       procedure: Texts;
-      /** This partition goes, also when it is as declared. */
+      /** A partition to delete even if it matches the declaration. */
       partition?: string;
       /** The file does not declare the volume any more. */
       isLeft?: true;
       keepsNode?: true;
-      /** Why the step is only shown. */
+      /** Why the step is shown in the plan but refuses to run. */
       blockedBy?: string;
     }
 >;
@@ -72,7 +72,7 @@ export const remakeVolume = defineStep<RemakeStep>({
   },
 });
 
-/** EPHEMERAL: the whole node is away meanwhile. */
+/** Recreates EPHEMERAL, which takes the whole node down. */
 export const relayoutNode = defineStep<RemakeStep>({
   kind: 'relayout-node',
   scope: 'node-and-control-planes',
@@ -100,7 +100,7 @@ function traitsOfRemake({ args }: RemakeStep): Traits {
   return args.blockedBy === undefined ? { destroys: args, wipes } : { isOnlyShown: true, takesNodeDown: false, wipes };
 }
 
-/** Steps that are only shown. */
+/** Returns the failure for a blocked step, with the manual commands as its hint. */
 function refusal(step: RemakeStep): Judgement | undefined {
   const why = step.args.blockedBy;
   if (typeof why !== 'string') return undefined;
@@ -133,7 +133,7 @@ function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judge
 }
 
 const IN_USE =
-  'While a pod uses it Talos does not unmount it: `kubectl get pods -A -o wide` shows those of the node; remove them.';
+  'Talos does not unmount a volume that pods use. Find them with `kubectl get pods -A -o wide`, and remove them.';
 
 function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
@@ -141,7 +141,7 @@ function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?:
   if (node === undefined) return judgement;
   if (judgement.kind === 'pending' && hasRebooted(node, before)) return afterReboot(step, node, judgement.waitingFor);
   if (judgement.kind !== 'done') return judgement;
-  // The plan did not note whether it was cordoned.
+  // Accept a cordon, since the plan did not record whether the node had one.
   const place = { isVoter: step.args.role === 'controlplane', isReady: true, mayWaitForCni: true, isCordoned: true };
   return awaitPlace(node, place) ?? judgement;
 }
@@ -170,14 +170,14 @@ function admitRelayout(step: RemakeStep, observation: Observation): Admission {
 }
 
 /**
- * Lets the volume go, drops its partition, and has it made again. How far it has come is read from the node at each call. A volume that
- * Talos does not let go of stays as it is.
+ * Unmounts the volume, drops its partition and has Talos recreate it. Each call reads the progress from the node. A volume that Talos cannot
+ * unmount is left intact.
  */
 async function remake(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const id = step.args.volume;
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
-  // Not once it is let go: storage then misses this very volume.
+  // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined)
     return { kind: 'retry', why: `the cluster to be able to do without ${id}: ${why} ${WITHOUT_GATES}` };
@@ -190,7 +190,7 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   });
 }
 
-/** The gate of a node that is taken away: the volume may have the last complete copy of something. */
+/** Runs the same storage gate as a node disruption, since the volume may hold the last complete replica. */
 async function whyStorageNeedsIt(context: StepContext): Promise<string | undefined> {
   const { cluster, confirmed, kubernetes, observation, signal } = context;
   const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
@@ -202,7 +202,7 @@ async function whyStorageNeedsIt(context: StepContext): Promise<string | undefin
   });
 }
 
-/** Drains the node, takes it out of etcd where it has a member, wipes the volume and boots. */
+/** Drains the node, removes its etcd member if any, wipes the volume and reboots. */
 async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const id = step.args.volume;
   const volume = await findVolume(node, id);
@@ -216,11 +216,11 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
   return followSequence(node, { name: 'reset', actorId });
 }
 
-/** Pods that were just taken off the node may take as long to end. */
+/** How long to wait for the unmount, since recently removed pods may still be terminating. */
 const RELEASE_MS = 60_000;
 const LOOK_MS = 1_000;
 
-/** Undefined when its partition is dropped; else what keeps it. */
+/** Drops the volume's partition. Returns undefined on success, or else the obstacle. */
 async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<string | undefined> {
   const until = monotonic(clock) + RELEASE_MS;
   for (;;) {
@@ -236,20 +236,20 @@ async function findVolume({ session, options }: OpenNode, wanted: string): Promi
   return (await readVolumes(session, options)).find(({ id }) => id === wanted);
 }
 
-/** A step that names a partition wants that one gone, also when it is as declared. */
+/** True if the step names this partition, or the volume differs from its declaration. */
 function mustGo(volume: ObservedVolume, step: RemakeStep): boolean {
   if (volume.partition !== undefined && volume.partition === step.args.partition) return true;
   if (volume.sizeBytes === undefined || volume.disk === undefined) return false;
   return whyNotAsDeclared(volume, wantedIn(step)) !== undefined;
 }
 
-/** Talos' reason against it; undefined when it is done. */
+/** Returns undefined on success, or else Talos' reason for refusing. */
 async function dropPartition(
   { name, session, options }: OpenNode,
   volume: ObservedVolume,
 ): Promise<string | undefined> {
   if (volume.location === undefined || volume.location === volume.disk)
-    throw new IchorError('refused', `${volume.id} on ${name} is no partition of its own`, {
+    throw new IchorError('refused', `${volume.id} on ${name} does not have its own partition`, {
       hint: 'A whole disk is wiped by hand: `talosctl wipe disk`.',
     });
   const device = volume.location.replace(/^\/dev\//, '');

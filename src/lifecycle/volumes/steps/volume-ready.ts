@@ -1,6 +1,6 @@
 /**
- * Waits until a declared volume is there as declared: ready, as large as its limits say, mounted where it has a mount point. One that is not
- * is a failed step, never a warning: what is written to its path meanwhile fills the system disk.
+ * Waits until a declared volume is ready, correctly sized and, if it has a mount point, mounted. A missing volume fails the step, because
+ * writes to its path would fill the system disk.
  */
 import { bothUnits } from '../../../base/byte-size.ts';
 import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
@@ -32,7 +32,7 @@ function judge(step: VolumeStep, observation: Observation): Judgement {
   return judgeVolume(step, volume, volumes.value);
 }
 
-/** Also used by steps that make a volume anew. */
+/** Also used by the steps that recreate a volume. */
 export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: readonly ObservedVolume[]): Judgement {
   switch (volume.phase) {
     case 'ready':
@@ -73,7 +73,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
   return done(`${volume.id} is ready${place}${size}${mount}`);
 }
 
-/** Errors that do not go away by themselves: Talos tries again, with the same disks and the same config. The texts are Talos' own. */
+/** Matches Talos' permanent volume errors, which its retries cannot fix with the same disks and config. */
 function isForGood(error: string): boolean {
   return /no disks matched|multiple disks matched|not enough space|type mismatch|no encryption config/.test(error);
 }

@@ -1,6 +1,6 @@
 /**
- * Erases EPHEMERAL and its like on other disks than the system disk, while the machine waits in maintenance. A wipe of the system disk leaves
- * them, and the next install would find them by their labels and start with the old data.
+ * Erases system volumes such as EPHEMERAL from non-system disks, in maintenance mode. They survive a wipe of the system disk, and the next
+ * install would find them by label and reuse their data.
  */
 import { isAtLeastMinor } from '../../../catalog/version.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
@@ -61,7 +61,10 @@ export function planSystemVolumeWipe(draft: Draft, node: string, waitsFor: reado
   });
 }
 
-/** Whether a machine in maintenance has such volumes left. Before Talos 1.12 a reset leaves their partitions too, but empty. */
+/**
+ * True if a machine in maintenance mode still has system volumes on other disks. Before Talos 1.12 a reset leaves empty partitions, which do
+ * not count.
+ */
 export function hasSystemVolumesLeft(draft: Draft, seen: NodeObservation): boolean {
   const { systemDisk, talos } = seen.facts;
   const mayHaveData = valueOf(systemDisk) === null || isAtLeastMinor(valueOf(talos) ?? '1.11', '1.12');
