@@ -75,7 +75,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
   };
 }
 
-/** Their arguments are not known: only a running node has all of them. */
+/** The components' flags are omitted, since only a running node knows all of them. */
 function partsOf({ role }: NodeSpec, config: string): readonly KubernetesPart[] {
   const images = kubernetesImages(config);
   const names = role === 'worker' ? (['kubelet'] as const) : ([...STATIC_PARTS, 'kubelet', 'kube-proxy'] as const);
@@ -92,7 +92,7 @@ function argumentsOf(args: readonly string[] = []): KernelArguments {
 
 type Sized = Pick<DeclaredVolume, 'id' | 'isEncrypted'> & Partial<DeclaredVolume>;
 
-/** Every node has EPHEMERAL, whether its config says something of it or not. */
+/** Every node has EPHEMERAL, even if its config does not declare it. */
 function volumesOf(config: string): readonly ObservedVolume[] {
   const declared = declaredVolumes(config).map(volumeOf);
   const isNamed = declared.some(({ id }) => id === 'EPHEMERAL');

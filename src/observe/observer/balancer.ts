@@ -1,4 +1,4 @@
-/** The load balancer in front of the Kubernetes API, looked at through it and behind it. */
+/** Observes the load balancer in front of the Kubernetes API, and its backends. */
 import { lookAtBalancer, type BalancerLook } from '../../kubernetes/balancer-look.ts';
 import type { LookAtServer } from '../../kubernetes/server-look.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
@@ -9,7 +9,7 @@ export interface BalancerParts {
   readonly lookAtServer?: LookAtServer;
 }
 
-/** Undefined where the file names none, or nothing can be found out about it. */
+/** Undefined if the cluster file names no balancer, or its backends cannot be determined. */
 export async function readBalancer(
   { cluster, lookAtServer }: BalancerParts,
   addresses: ReadonlyMap<string, string>,

@@ -19,5 +19,5 @@ test('a control plane that has not made its manifests yet does not mean that the
     new AbortController().signal,
   );
 
-  expect(manifests).toMatchObject({ kind: 'unread', why: expect.stringContaining('not made them yet') });
+  expect(manifests).toMatchObject({ kind: 'unread', why: expect.stringContaining('not generated its manifests yet') });
 });

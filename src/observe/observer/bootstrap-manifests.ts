@@ -1,6 +1,4 @@
-/**
- * How the cluster's objects of Talos' own manifests are: while Kubernetes is not at the version of the file, and when somebody wants them up to date.
- */
+/** Observes the objects of Talos' own manifests, during a Kubernetes upgrade or when a sync is requested. */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -65,7 +63,10 @@ const KUBE_PROXY = {
   name: 'kube-proxy',
 } as const;
 
-/** kube-proxy is updated last: what it runs tells whether an earlier upgrade came to its end. The documents of Talos 1.14 start it with a file. */
+/**
+ * kube-proxy is updated last, so its version shows whether an earlier upgrade finished. With the Talos 1.14 documents it must also have
+ * `--config`.
+ */
 async function whatIsBehind(
   session: KubernetesSession,
   seen: Observation,
@@ -83,7 +84,7 @@ async function whatIsBehind(
   return proxy !== undefined && hasDocument && !spec.includes('--config=') ? 'kube-proxy' : undefined;
 }
 
-/** Newer images of the others would be taken for the rest of a Kubernetes upgrade. */
+/** Keeps only kube-proxy, since newer images in other manifests would look like an unfinished Kubernetes upgrade. */
 function onlyProxy(looks: Fact<readonly ManifestLook[]>): Fact<readonly ManifestLook[]> {
   if (looks.kind === 'unread') return looks;
   return { ...looks, value: looks.value.filter(({ object }) => object === 'DaemonSet kube-system/kube-proxy') };
@@ -99,8 +100,8 @@ async function look(
   if (plane === undefined) return unread('no control plane is reached directly');
   try {
     const manifests = await readBootstrapManifests(plane, { signal });
-    // Some of them no setting leaves out.
-    if (manifests.length === 0) return unread('the control plane that was asked has not made them yet');
+    // Some manifests cannot be disabled, so an empty list means that Talos has not generated them yet.
+    if (manifests.length === 0) return unread('the control plane has not generated its manifests yet');
     return read(await lookAtManifests(objects, manifests, { signal }), `Manifests, Kubernetes API at ${target.host}`);
   } catch (reason) {
     signal.throwIfAborted();

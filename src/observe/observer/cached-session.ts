@@ -1,10 +1,10 @@
-/** Keeps the answers of a node during one look: facts that need the same answer ask for it once. */
+/** Caches a node's answers for one observation, so that facts which need the same answer request it once. */
 import { onceFor } from '../../base/once.ts';
 import type { EtcdMemberStatus, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import type { TalosVersion } from '../../talos-api/port-node.ts';
 import type { Resource } from '../../talos-api/resource.ts';
 
-/** Remembers answers for as long as it is held, failed ones too. Every reader must come with the same options: the first one's count. */
+/** Wraps a session to cache its answers, including failures. All callers must pass the same options, since only the first call's apply. */
 export function readOnce(session: TalosNodeSession): TalosNodeSession {
   const got = new Map<string, Promise<Resource | undefined>>();
   const listed = new Map<string, Promise<readonly Resource[]>>();

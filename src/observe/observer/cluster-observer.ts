@@ -1,6 +1,6 @@
 /**
- * Reads the state of the cluster into an observation: all nodes side by side, each fact with its source or the reason why it could not be
- * read. A missing answer of a machine never becomes an error here.
+ * Observes the cluster, reading all nodes in parallel. Each fact has its source, or the reason why it is unread. An unreachable machine is
+ * never an error here.
  */
 import { messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
@@ -53,7 +53,7 @@ export interface ObserveParts extends ReachParts {
   readonly digest: Digest;
   /** Number of nodes that are contacted at the same time. */
   readonly parallel: number;
-  /** Virtual machines that Ichor makes; absent where there are none. */
+  /** The VMs that Ichor manages, if any. */
   readonly machines?: NodeMachines;
   /** The bundle to verify. Absent when the secrets were made for this run. */
   readonly bundle?: SecretsBundle;
@@ -66,7 +66,7 @@ export interface ObserveParts extends ReachParts {
 export interface LiveObserver extends Observer {
   readonly reach: Reach;
   readonly kubernetes: KubernetesReader;
-  /** The last whole look at the node, with a session that remembers what it read; once, and only right after it. */
+  /** The caching connection from the node's last full observation. Available once, and only right after that observation. */
   justRead(node: string): OpenConnection | undefined;
   follow(nodes: readonly string[]): News;
   close(): void;
@@ -97,7 +97,7 @@ export function createObserver(parts: ObserveParts): LiveObserver {
 
 type Unreachable = Reached & { readonly kind: 'unreachable' };
 
-/** The second SYN goes out after a second (RFC 6298); one lost packet is no firewall. */
+/** Allows for one lost SYN, resent after a second (RFC 6298), so that it is not mistaken for a firewall. */
 const PORT_PATIENCE_MS = 3_000;
 
 function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): News {
@@ -152,14 +152,14 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
   return { v: 1, at: clock.now(), monotonicAt: monotonic(clock), nodes: whole, kubernetes };
 }
 
-/** What a look at the whole cluster has found before it turns to the Node of a machine. */
+/** The observation so far, before a machine's Kubernetes facts are added. */
 interface SeenAround {
   readonly seen: NodeObservation;
   readonly kubernetes: Fact<KubernetesObservation>;
   readonly startedAt: number;
 }
 
-/** Adds what Kubernetes reports about the machine, and facts that only have a meaning together with that. */
+/** Adds the machine's Node, and the facts that depend on it. */
 async function withNode(
   { reader, spec, request, signal }: Visit,
   { seen, kubernetes, startedAt }: SeenAround,
@@ -184,7 +184,7 @@ async function withNode(
   return { ...seen, facts: { ...facts, nodeDrift: await readNodeDrift(wanted, session, node, signal) } };
 }
 
-/** Through the control planes that run their config, at the addresses by which they were reached in this run. */
+/** Reads Kubernetes through the configured control planes, at the addresses where this run reached them. */
 async function observeKubernetes(
   reader: Reader,
   observed: readonly NodeObservation[],
@@ -200,7 +200,7 @@ async function observeKubernetes(
   if (leaderless > 0 && leaderless === addresses.length) return NO_MAJORITY;
   const first = await reader.kubernetes.read(addresses, signal);
   if (first.kind === 'read' || !observed.some(({ facts }) => valueOf(facts.apiServer)?.isReady === true)) return first;
-  // An API server has just passed `/readyz`, so one answer was lost.
+  // An API server has just passed `/readyz`, so the failure was transient. Retry once.
   reader.kubernetes.expire();
   return reader.kubernetes.read(addresses, signal);
 }
@@ -209,7 +209,7 @@ function listedSpec({ parts }: Reader, spec: MachineSpec): NodeSpec | undefined 
   return parts.cluster.nodes.find((node) => node.name === spec.name);
 }
 
-/** One node, once. */
+/** The inputs for one observation of one node. */
 interface Visit {
   readonly reader: Reader;
   readonly spec: MachineSpec;
@@ -217,7 +217,7 @@ interface Visit {
   readonly signal: AbortSignal;
 }
 
-/** Observes the node, with the news of its install or first boot. They are known even while it does not answer any more. */
+/** Observes the node, and adds the events of its install or first boot, which stay known after it stops answering. */
 async function observeFollowed(visit: Visit): Promise<NodeObservation> {
   const { reader, spec, request } = visit;
   const seen = await observeNode(visit);
@@ -246,7 +246,7 @@ async function withInstall({ reader, spec, signal }: Visit, seen: NodeObservatio
 async function observeNode(visit: Visit): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const recent = request.recentWillDo === true ? reader.looks.recent(spec.name) : undefined;
-  // A connection whose session was closed since then gives no more facts.
+  // Reuse the recent connection only if its session is still open.
   if (recent !== undefined && reader.reach.secureSessionOf(spec.name) !== undefined) return readThrough(visit, recent);
   const connection = await reader.reach.reach(spec.name, request.effort ?? 'quick', signal);
   if (connection.kind === 'open') return lookThrough(visit, connection);
@@ -266,12 +266,12 @@ async function observeMachine({ reader, spec, request, signal }: Visit): Promise
   }
 }
 
-/** Tries a node that was not reached directly through a control plane that was. */
+/** Retries an unreachable node through a reachable control plane. */
 async function observeAround(visit: Visit, seen: NodeObservation | undefined): Promise<NodeObservation> {
   if (seen === undefined) return observeNode(visit);
   if (seen.reached.kind !== 'unreachable' || visit.request.effort !== 'thorough') return seen;
   const [connection, silent] = await Promise.all([
-    // A detour would hide a wrong clock, which is the node's fault and not the network's.
+    // Going through a control plane would hide a wrong clock, which is a fault of the node and not of the network.
     seen.reached.why === CLOCKS_APART ? undefined : visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
     lookAtPorts(visit, seen, seen.reached),
   ]);
@@ -279,14 +279,14 @@ async function observeAround(visit: Visit, seen: NodeObservation | undefined): P
   return found?.kind === 'open' ? lookThrough(visit, found) : silent;
 }
 
-/** An open port without an answer in time may be a slow node, or a slow computer here. */
+/** A timeout on an open port may only mean that the node or this computer is slow, so retry with longer timeouts. */
 async function retrySlow({ reader, spec, signal }: Visit, reached: Reached): Promise<NodeConnection | undefined> {
   if (reached.kind !== 'unreachable' || reached.code !== 'deadline') return undefined;
   const open = reached.ports?.find(({ state }) => state === 'open');
   return open && reader.reach.reachPatiently(spec.name, open.address, signal);
 }
 
-/** Why nothing answers: a firewall, a machine that is off, no route. */
+/** Probes the ports to tell a firewall from a powered-off machine or a missing route. */
 async function lookAtPorts(visit: Visit, seen: NodeObservation, reached: Unreachable): Promise<NodeObservation> {
   const { reader, spec, signal } = visit;
   const places = [...new Set([...reader.reach.placesOf(spec.name), ...reached.tried])];
@@ -301,7 +301,7 @@ async function lookAtPorts(visit: Visit, seen: NodeObservation, reached: Unreach
   return ports.length === 0 ? seen : { ...seen, reached: { ...reached, ports } };
 }
 
-/** The facts of this look are kept for callers that need more of them at once. */
+/** Reads the facts, and keeps the caching connection for callers that need more right afterwards. */
 async function lookThrough(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
   const remembering = { ...connection, session: readOnce(connection.session) };
   const seen = await readThrough(visit, remembering);
@@ -332,7 +332,7 @@ async function readThrough(visit: Visit, connection: OpenConnection): Promise<No
         secretChanges: reader.parts.rotation?.changes,
         wanted: request.facts,
       }),
-      // The session remembers them until the Nodes are read, a failure too. Else all nodes would be asked at once then.
+      // Prefetch into the session's cache, failures included. Otherwise all nodes would be asked at once after the Nodes are read.
       needsKeys && readNodeKeys(connection.session, { signal: own }).catch(() => undefined),
     ]),
   );

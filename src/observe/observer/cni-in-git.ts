@@ -1,4 +1,4 @@
-/** The CNI in the GitOps repository. Only read before the cluster has a CNI: afterwards Git's own tool changes it. */
+/** Reads the CNI from the GitOps repository, but only until the cluster has one. After that the GitOps tool manages it. */
 import { cniAndRepository, findCni, type CniInGit } from '../../addons/git/held-cni.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -6,10 +6,10 @@ import type { Cluster } from '../../spec/model.ts';
 import { read, unread, valueOf, type Observation } from '../facts/observation.ts';
 import { isWhole, type FurtherLook } from './further-looks.ts';
 
-/** Undefined where the file names no repository, or nothing is fetched because machines are simulated. */
+/** Undefined if the cluster file names no repository, or in a simulation. */
 export type ReadCniInGit = (signal: AbortSignal) => Promise<CniInGit | undefined>;
 
-/** Once for each command: plan and installation see the same state of Git. */
+/** Reads Git once per command, so that the plan and the installation see the same state. */
 export function createCniReader(
   cluster: Cluster,
   sources: Pick<AddonSources, 'readRepository'> | undefined,

@@ -1,4 +1,7 @@
-/** Finds a cluster that no control plane of the file shows, at its endpoint: it runs on other machines, or behind a connection that is closed from here. */
+/**
+ * Looks for an existing cluster at the endpoint when no control plane in the file has etcd. It may run on other machines, or on nodes that are
+ * unreachable from here.
+ */
 import type { KubernetesConnector, KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { kubernetesNodeOf, observationOf } from '../facts/kubernetes.ts';
@@ -12,11 +15,11 @@ export interface EndpointParts {
   readonly kubernetes: KubernetesConnector;
   readonly kubernetesCredentials: KubernetesCredentials;
   readonly probe: PortProbe;
-  /** Present while the secrets of a new cluster are made: no machine can run with them yet. */
+  /** Present while a new cluster's secrets are being generated, so no machine can have them yet. */
   readonly secretsMade?: Promise<void>;
 }
 
-/** Only waited for where the connection is accepted: a slow API server must not count as a missing one. */
+/** A long timeout, used only if the port is open, so that a slow API server does not count as missing. */
 const ANSWER_MS = 10_000;
 
 export function endpointLook(parts: EndpointParts): FurtherLook {
@@ -32,7 +35,7 @@ function isWithoutEtcd({ nodes, kubernetes }: Observation): boolean {
 async function lookAtEndpoint(parts: EndpointParts, seen: Observation, signal: AbortSignal): Promise<Observation> {
   const { cluster, probe } = parts;
   const { host, port } = cluster.endpoint;
-  // For a VIP that does not exist yet it is enough to know whether anything answers.
+  // Probe the port first, which is enough for a VIP that does not exist yet.
   const state = await probe.look(host, port, signal);
   signal.throwIfAborted();
   const answer = state === 'open' ? await askCluster(parts, signal) : undefined;
@@ -43,14 +46,14 @@ async function lookAtEndpoint(parts: EndpointParts, seen: Observation, signal: A
   return host === cluster.network.vip && isSomebody && !isForeign ? { ...seen, vipTaken: host } : seen;
 }
 
-/** Some firewalls refuse connections for machines that do not exist: then a refusal proves no machine. */
+/** Some firewalls refuse connections to unused addresses. A refusal then does not prove that a machine exists. */
 function refusesAll({ nodes }: Observation): boolean {
   return nodes.some(
     ({ reached }) => reached.kind === 'unreachable' && reached.ports?.some(({ state }) => state === 'refused'),
   );
 }
 
-/** Undefined where no machine with this cluster's certificates answers. */
+/** Undefined if no machine with this cluster's certificates answers. */
 async function askCluster(parts: EndpointParts, signal: AbortSignal): Promise<KubernetesObservation | undefined> {
   const { host, port } = parts.cluster.endpoint;
   const session = parts.kubernetes.connect({ host, port }, parts.kubernetesCredentials);

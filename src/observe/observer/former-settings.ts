@@ -1,6 +1,6 @@
 /**
- * Settings that a node has and the file does not: whether the file had them when it was last applied, whether the node had them before that, or
- * whether somebody has made them there since. The cluster itself remembers that, so that any computer knows it.
+ * Classifies settings that a node has and the cluster file lacks: removed from the file, present before the first apply, or added on the node
+ * since. The record is stored in the cluster, so every computer sees it.
  */
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { Notes } from '../../store/notes.ts';
@@ -15,7 +15,7 @@ import { getRecord, RECORDS } from '../../kubernetes/records.ts';
 import { unlessNewer } from '../../base/format-version.ts';
 import { map } from '../../kubernetes/objects.ts';
 
-/** Marks such settings. Where the record cannot be read, all of them stay for now. */
+/** Marks each such setting with its origin. If the record is unreadable, settings of unknown origin stay for now. */
 export function formerSettingsLook(prunes: boolean, notes?: Notes): FurtherLook {
   return async (seen, { observer, signal }) => {
     if (!seen.nodes.some(hasMore)) return seen;
@@ -48,7 +48,7 @@ function undecided(node: NodeObservation, wasSent: (difference: PlacedDifference
 
 type PlacedDifference = ConfigDifference & { readonly place: string };
 type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
-  /** Only `--prune` takes it: the file may never have had it. */
+  /** The setting is removed only because of `--prune`; the file may never have had it. */
   readonly isPruned?: true;
 };
 
@@ -73,7 +73,7 @@ export function historyOf(
     const mark = place.slice(0, MARK_DIGITS);
     const former = formerPlaces.map((one) => one.slice(0, MARK_DIGITS));
     if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
-    // A record of an earlier Ichor does not say what was found.
+    // Records of earlier Ichor releases have no `found` list.
     if (isDefault === true) return applied === undefined ? FOUND : MADE_SINCE;
     if (applied?.has(mark) === true) return MAY_GO;
     if (former.length > 0 && former.every((one) => applied?.has(one) === true)) return MAY_GO;
@@ -81,7 +81,7 @@ export function historyOf(
   };
 }
 
-/** Undefined when there is none. */
+/** Undefined if the cluster has no record. */
 export async function readRecord(
   session: Pick<KubernetesSession, 'objects'>,
   signal: AbortSignal,
@@ -96,14 +96,14 @@ function hasMore({ facts }: NodeObservation): boolean {
   return config?.differences.some(isUnasked) === true || config?.unwantedStored !== undefined;
 }
 
-/** A difference that is not in the file. */
+/** True for a difference that the cluster file does not ask for. */
 export function isUnasked(difference: ConfigDifference): difference is PlacedDifference {
   return difference.place !== undefined && (difference.change === 'removed' || difference.isDefault === true);
 }
 
 /**
- * A manifest that the file had, or that somebody has added since, is a difference although the node has every object that the file has now: Talos
- * would make its objects again. One that was there before may be another text of the file's objects.
+ * Adds the setting's history. A manifest removed from the file, or added on the node, is never inert, since Talos would recreate its objects.
+ * A pre-existing one may stay inert, since it may describe the file's objects in different text.
  */
 export function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
   const { isInert: _, ...counted } = difference;
@@ -124,7 +124,7 @@ function withMarks(seen: NodeObservation, history: (difference: PlacedDifference
       : difference,
   );
   const { unwantedStored: stored } = config.value;
-  // What the file had is Ichor's to take back. Of what it had not, somebody else is the owner.
+  // Ichor may revert only staged settings that came from the cluster file.
   const unwantedStored = stored?.map((difference) => ({
     ...difference,
     mayGo: difference.place !== undefined && history({ ...difference, place: difference.place }).mayGo === true,

@@ -1,4 +1,4 @@
-/** What is read after the nodes and their Nodes. Each look sees what the earlier ones have added. */
+/** Observation passes that run after the nodes and their Nodes are read. Each pass sees the results of the earlier ones. */
 import type { Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 import type { ObserveRequest } from './observer.ts';
@@ -17,7 +17,7 @@ export function withLooks(observer: LiveObserver, looks: readonly FurtherLook[])
   return { ...observer, observe };
 }
 
-/** Whether the observation is used to make a plan. Looks during a wait are repeated often, and read less. */
+/** Whether this is a full observation, used for a plan. Polls during a wait are frequent, and read less. */
 export function isWhole({ kubernetes, effort }: ObserveRequest): boolean {
   return kubernetes && effort === 'thorough';
 }

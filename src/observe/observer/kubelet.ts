@@ -1,6 +1,6 @@
 /**
- * Why Kubernetes does not know the Node of a machine that runs: its kubelet has not joined yet, it holds on to a cluster that is gone, or its Node was lost.
- * A kubelet registers once after it starts and never again (kubernetes issues 9085 and 71398).
+ * Finds out why a running machine has no Node: its kubelet has not joined yet, still belongs to a previous cluster, or has lost its Node. A
+ * kubelet registers only once per start (kubernetes issues 9085 and 71398).
  */
 import { messageOf } from '../../base/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -10,13 +10,13 @@ import type { Reach } from '../discovery/node-sessions.ts';
 import type { KubernetesReader } from '../facts/kubernetes.ts';
 import { startOf } from '../facts/service-start.ts';
 
-/** Where its client certificates lie: `kubelet-client-<time>.pem`, one more at each rotation (client-go util/certificate). */
+/** The directory of the kubelet's client certificates. Each rotation adds a `kubelet-client-<time>.pem` (client-go util/certificate). */
 const PKI = '/var/lib/kubelet/pki';
 const CLIENT_CERTIFICATE = /\/kubelet-client-\d[^/]*\.pem$/;
-/** Every ten seconds, and only once it has registered (kubernetes pkg/kubelet/kubelet_node_status.go). */
+/** The kubelet logs this every ten seconds, but only after it has registered (kubernetes pkg/kubelet/kubelet_node_status.go). */
 const NODE_IS_LOST = /Error updating node status.*not found/;
 const LOG_LINES = 500;
-/** It only changes when the kubelet starts or joins, and a hundred nodes wait at once. */
+/** The cache lifetime. The answer changes only when the kubelet starts or joins, and a hundred nodes may be polled at once. */
 const FRESH_MS = 2_000;
 
 export interface KubeletReaderParts {
@@ -33,7 +33,7 @@ export class KubeletReader {
     this.#parts = parts;
   }
 
-  /** Of a node that was reached and runs its config. */
+  /** The node must be reachable and configured. */
   read(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
     const now = monotonic(this.#parts.clock);
     const latest = this.#latest.get(node);
@@ -77,7 +77,7 @@ async function askKubelet(session: TalosNodeSession, options: CallOptions): Prom
   };
 }
 
-/** The log also has the lines of the kubelet's earlier starts, so the last one counts. */
+/** The log also covers the kubelet's earlier starts, so a new registration resets the result. */
 async function saysNodeIsLost(session: TalosNodeSession, options: CallOptions): Promise<boolean> {
   let isLost = false;
   for await (const line of session.logs({ id: 'kubelet', tailLines: LOG_LINES }, options))

@@ -1,7 +1,4 @@
-/**
- * All facts of one machine that was reached, side by side. A fact that cannot be read is no error: it is told apart from the others by
- * the reason why it was not.
- */
+/** Reads the facts of one reachable machine in parallel. A failed read is not an error: the fact is marked unread, with the reason. */
 import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { areOpen } from '../probes/gate.ts';
@@ -48,7 +45,7 @@ export const NOT_ASKED = 'not asked for';
 
 export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
   readonly node: MachineSpec;
-  /** With a session that remembers what it has read: several facts come from the same answers. */
+  /** A connection with a caching session, since several facts come from the same answers. */
   readonly connection: NodeConnection & { readonly kind: 'open' };
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig: WantedConfig | undefined;
@@ -65,7 +62,7 @@ export async function readFacts(reading: Reading): Promise<NodeFacts> {
   return facts;
 }
 
-/** Of a machine that was not reached. */
+/** All facts marked unread, as for an unreachable machine. */
 export function factsUnread(why: string): NodeFacts {
   return unreadBy(why, () => {
     const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
@@ -74,13 +71,13 @@ export function factsUnread(why: string): NodeFacts {
   });
 }
 
-/** Every look at every node begins with these. */
+/** Cached, since every observation of a node starts from these. */
 const unreadBy = createMemo<NodeFacts>(64);
 
 type Source = Reading & FactSource;
 type Reader<Name extends FactName> = (source: Source) => Promise<Fact<FactValues[Name]>>;
 
-/** Facts about the node that others than the node itself tell; `cluster-observer.ts` reads them. */
+/** A placeholder for facts with other sources, which `cluster-observer.ts` reads. */
 const fromElsewhere = async (): Promise<Fact<never>> => unread(NOT_ASKED);
 
 /** The session remembers its answers, so that several facts come from one call. */
@@ -100,7 +97,11 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
     read((await readExtensions(connection.session, options)).extensions, 'ExtensionStatuses'),
   kernelArgs: async ({ connection: { session }, options }) => {
     const args = await readKernelArgs(session, options);
-    return present(args, 'KernelCmdlines, ExtensionStatuses', 'this Talos does not tell them');
+    return present(
+      args,
+      'KernelCmdlines, ExtensionStatuses',
+      'this Talos version does not report its kernel arguments',
+    );
   },
   disks: async ({ connection, options }) =>
     read(await readDisks(connection.session, options), 'Disks, DiscoveredVolumes'),
@@ -136,7 +137,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...kubernetesPartsFact,
 };
 
-/** Every fact: what a run begins and ends with. */
+/** All facts. A run reads them at its start and at its end. */
 export const ALL_FACTS: readonly FactName[] = Object.keys(READERS).filter(isFactName);
 
 function isFactName(name: string): name is FactName {

@@ -1,7 +1,6 @@
 /**
- * Follows the events of nodes, so that a change ends a wait without repeated questions. An event is only a reason to look: only the facts
- * that are read then count. A stream that breaks, or that a node does not offer, loses nothing, since a waiting step also looks again from
- * time to time (step-run.ts).
+ * Watches node events, so that a change ends a wait without frequent polling. An event only triggers an observation, and is never used as a
+ * fact. A broken or unsupported stream is harmless, since a waiting step also polls (step-run.ts).
  */
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
@@ -20,8 +19,8 @@ function keyOf({ namespace, type }: ResourceQuery, id: string): Followable {
 export interface WatchParts {
   readonly clock: Clock;
   /**
-   * The session that is in use for a node that runs its config. Never one in maintenance: a stream that is open there delays the
-   * switch to the cluster's certificates by ten seconds.
+   * The current session to a configured node. Never a maintenance session: an open stream there delays the switch to the cluster's
+   * certificates by ten seconds.
    */
   readonly sessionOf: (node: string) => TalosNodeSession | undefined;
 }
@@ -51,7 +50,7 @@ export class NodeWatch {
     this.#parts = parts;
   }
 
-  /** Whether every change of the node's stage will be reported from now on. Begins to follow the node where that is possible. */
+  /** Starts watching the node, if possible. Returns whether every change of its stage will be reported from now on. */
   follow(node: MachineSpec): boolean {
     const session = this.#isClosed ? undefined : this.#parts.sessionOf(node.name);
     const before = this.#followed.get(node.name);
@@ -66,7 +65,7 @@ export class NodeWatch {
     return false;
   }
 
-  /** Calls back once at the next sign from the node; returns the function that ends the wait. */
+  /** Calls the listener once, at the node's next event. Returns a function that unsubscribes. */
   onSign(node: string, listener: () => void): () => void {
     const listeners = this.#waiting.get(node) ?? new Set();
     this.#waiting.set(node, listeners.add(listener));
@@ -87,12 +86,12 @@ export class NodeWatch {
       followed.isHeard = silent === 0;
     };
     await Promise.race(what.map((resource) => this.#read(node.name, followed, resource, onFirst)));
-    // When one stream ends, the others are ended too: the waiting steps look, and the node is followed anew.
+    // When one stream ends, stop the others too. The waiting steps then poll, and the watch is restarted.
     followed.stop.abort(REPLACED);
     if (this.#followed.get(node.name) === followed) this.#followed.delete(node.name);
     const retryAt = followed.startedAt + SHORT_LIVED_MS;
     this.#notBefore.set(node.name, retryAt);
-    // The end of streams that were never offered has no meaning.
+    // Notify only if the streams were ever open.
     if (followed.isHeard) this.tell(node.name);
   }
 
@@ -103,15 +102,15 @@ export class NodeWatch {
       for await (const _event of followed.session.watchResources(resource, { signal: followed.stop.signal })) {
         count += 1;
         if (count === 1) onFirst();
-        // The first event is the state as the stream begins: it may have changed since it was looked at.
+        // Notify on the initial event too, since the state may have changed since the last observation.
         this.tell(node);
       }
     } catch {
-      // A reboot, a lost connection, a version that does not know the type: the look that follows finds out which.
+      // The next observation finds the cause: a reboot, a lost connection, or a Talos version without this resource type.
     }
   }
 
-  /** Calls the listeners: there is news of the node. */
+  /** Notifies the node's listeners of an event. */
   tell(node: string): void {
     const listeners = this.#waiting.get(node);
     this.#waiting.delete(node);

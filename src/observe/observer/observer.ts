@@ -2,34 +2,34 @@
 import type { FactName, Observation } from '../facts/observation.ts';
 
 export interface ObserveRequest {
-  /** Names of the spec. */
+  /** Node names from the spec. */
   readonly nodes: readonly string[];
-  /** Only these are read; the others come back unread with `not asked for`. How a node is reached is always found out. */
+  /** The facts to read; the others come back unread with `not asked for`. Reachability is always checked. */
   readonly facts: readonly FactName[];
-  /** Fewer facts of all nodes but one. */
+  /** A shorter list of facts for every node except `than`. */
   readonly others?: { readonly than: string; readonly facts: readonly FactName[] };
   readonly kubernetes: boolean;
-  /** The software that is installed in the cluster; a whole look has it anyway. */
+  /** Also read the installed add-ons, as a full observation always does. */
   readonly platform?: boolean;
-  /** The cluster's objects of Talos' own manifests; a whole look has them while Kubernetes is not at the version of the file. */
+  /** Also read the objects of Talos' own manifests, as a full observation does while the Kubernetes version differs from the file's. */
   readonly manifests?: boolean;
-  /** `thorough` waits for a search of the subnet where a node is not found at once; `quick` (default) uses what the last one found. */
+  /** If a node is not found at once, `thorough` waits for a subnet search, and `quick` (default) uses the last search's result. */
   readonly effort?: 'quick' | 'thorough';
-  /** Facts that were read half a second ago are enough: for the first look of a step that only waits, right after the one before it. */
+  /** Accept facts up to half a second old. Meant for a waiting step's first poll, right after the previous step. */
   readonly recentWillDo?: boolean;
 }
 
 export interface Observer {
-  /** Never throws for an answer or a silence of a machine: both are observations. Rejects only when stopped. */
+  /** A machine's errors and timeouts become part of the observation. Rejects only when aborted. */
   observe(request: ObserveRequest, signal: AbortSignal): Promise<Observation>;
-  /** Absent where nothing can be followed: then a waiting step only looks again and again. */
+  /** Subscribes to node events. If absent, waiting steps only poll. */
   follow?(nodes: readonly string[]): News;
 }
 
-/** Events of nodes between two looks: a reason to look, never a fact. */
+/** Node events between two observations. They trigger an observation, and are never used as facts. */
 export interface News {
-  /** Every change of the nodes' stage will be heard, so that there is no hurry to look. */
+  /** True if every stage change will be reported, so polling can be slow. */
   readonly isComplete: boolean;
-  /** Calls back at the next sign of any of them; returns the function that ends that. */
+  /** Calls the listener at the next event from any of the nodes. Returns a function that unsubscribes. */
   onSign(listener: () => void): () => void;
 }

@@ -1,6 +1,6 @@
 /**
- * Add-ons in a plan without secrets. The cluster knows each by a digest that is keyed with its secrets, so an observation also has the digest
- * without that key, of every add-on that ran as the file wanted it then.
+ * Compares add-ons in an offline plan. The cluster's add-on digests are keyed with its secrets, so an observation also stores a public digest
+ * for each add-on that matched the file at that time.
  */
 import { recipeDigests, recipesOf } from '../../addons/recipes.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -9,7 +9,7 @@ import { createDigest, type Digest } from '../machine-config/digest.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import { optional } from '../../base/record.ts';
 
-/** Of offline plans. Its key is public: it is only for texts that hold no secret. */
+/** The digest for offline plans. Its key is public, so use it only for texts without secrets. */
 export function offlineDigest(): Digest {
   return createDigest('offline');
 }
@@ -30,7 +30,10 @@ export function seenAddons(cluster: Cluster, { platform }: Observation, digest: 
   );
 }
 
-/** The observation with offline digests. One of an earlier release has none: its add-ons count as unchanged, and are named. */
+/**
+ * Replaces the add-on digests with offline ones. An earlier release's observation has none, so its add-ons count as unchanged and are listed
+ * in `notCompared`.
+ */
 export function withOfflineAddons(
   cluster: Cluster,
   observation: Observation,
@@ -50,7 +53,7 @@ export function withOfflineAddons(
   };
 }
 
-/** Of a cluster in which every add-on of the file runs, and was tried on every node. */
+/** A synthetic observation in which every add-on of the file runs and has passed its test on every node. */
 export function addonsAsIfRunning(cluster: Cluster, source: string): Fact<PlatformObservation> {
   const digests = recipeDigests(cluster, offlineDigest());
   const recipes = recipesOf(cluster);

@@ -1,4 +1,7 @@
-/** Gives each node of the file its machine out of an earlier observation, by identity as a run would: nodes may be new, renamed or replaced since. */
+/**
+ * Matches the file's nodes to the machines of a saved observation, by identity as a run would. Nodes may have been added, renamed or replaced
+ * since.
+ */
 import { driftAfterEdit, type WorkerTaints } from '../facts/node-keys.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { read, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
@@ -8,9 +11,9 @@ import type { RedactedConfigs, SeenConfigs } from './offline.ts';
 
 export interface SeenCluster extends SeenConfigs {
   readonly observation: Observation;
-  /** What the file said then. Absent in an observation of an earlier release. */
+  /** The file's worker taints at the time of the observation. Earlier releases did not store them. */
   readonly taints?: WorkerTaints;
-  /** The same holds for these. */
+  /** The add-on digests at the time of the observation. Earlier releases did not store them. */
   readonly addons?: SeenAddons;
 }
 
@@ -65,7 +68,7 @@ function isSameMachine(spec: NodeSpec, seen: NodeObservation): boolean {
   return seen.reached.kind === 'secure' && seen.reached.address === wantedIp(spec);
 }
 
-/** For each of MAC, UUID and serial number that both know: whether it is the same. An earlier file may name fewer of them. */
+/** Compares MAC, UUID and serial number, skipping any that either side lacks. An earlier file may have named fewer. */
 function agreements({ identity: wanted }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
   const machine = seen && valueOf(seen.facts.identity);
   if (machine === undefined) return [];

@@ -1,6 +1,6 @@
 /**
- * Planning without network and secrets: the running configs come from a file that has them without their secrets, and are compared anew with those of
- * the cluster file, from which the secrets are taken out in the same way.
+ * Plans without network or secrets. The running configs come redacted from a saved observation, and are compared with the cluster file's
+ * configs, redacted in the same way.
  */
 import { optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
@@ -17,7 +17,7 @@ import type { Reach } from '../discovery/node-sessions.ts';
 import { isUnasked, MADE_SINCE, marked, MAY_GO } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
-/** By node: those that run a config and answer. */
+/** The redacted configs of the reachable, configured nodes, keyed by name. */
 export type RedactedConfigs = Readonly<Record<string, string>>;
 
 export interface SeenConfigs {
@@ -82,7 +82,7 @@ async function withConfig(
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
-  // Without their text all manifests seem to have the same objects. Another number of them counts, unless the node had other texts before.
+  // Redacted manifests all look alike. A change in their number counts, unless the node's manifests already differed only in text.
   const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isOfManifest(one));
   const all = newer === undefined ? found.differences : ofRewritten(found.differences, running, (place) => place);
   const differences = all.map(({ formerPlaces = [], ...difference }) => {
@@ -93,7 +93,7 @@ async function withConfig(
     if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
     if (difference.change !== 'removed') return countsManifests ? marked(difference, MADE_SINCE) : difference;
-    // Settings that the old file did not have either come from elsewhere.
+    // Settings that the old file also lacked were added by somebody else.
     const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
     if (foreign.length === 0) return marked(difference, MAY_GO);
     return foreign.some(({ isInert }) => isInert !== true) ? marked(difference, MADE_SINCE) : difference;
@@ -107,7 +107,7 @@ async function withConfig(
   };
 }
 
-/** Entries of a list count as the list: a path has their positions, and a place their names. */
+/** Compares only up to the first list, since `path` identifies entries by index and `place` by name. */
 function isAt(place: string, { document, path }: ConfigDifference): boolean {
   const [own, ...steps] = stepsOf(place);
   return own === document && isWithinPath(steps.join('.').replace(/\.\[.*/s, ''), path.replace(/\[.*/, ''));
@@ -117,7 +117,7 @@ function keyOf({ document, path }: ConfigDifference): string {
   return `${document} ${path}`;
 }
 
-/** With the places themselves in `place`: there is no secret in them. */
+/** The differences between redacted configs. `place` is not hashed, since it holds no secret here. */
 export async function redactedDifferences(
   running: string,
   wanted: WantedConfig,

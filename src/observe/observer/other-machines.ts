@@ -1,6 +1,6 @@
 /**
- * Finds machines that run with this cluster's certificates and are no observed node. Without them a new machine would be installed beside the old
- * one, a running member taken off etcd's list, or a second etcd started.
+ * Finds machines that have this cluster's certificates but match no observed node. Missing them could mean installing a new machine beside the
+ * old one, removing a running etcd member, or starting a second etcd.
  */
 import { messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -35,17 +35,17 @@ export function otherMachinesLook(parts: Omit<Search, 'reach' | 'signal'>): Furt
     const others = [
       ...(await unaskedMembers(seen, search)),
       ...(await etcdHolders(seen, search)),
-      // While Kubernetes answers, their Nodes show them.
+      // While Kubernetes answers, such machines already show up as Nodes.
       ...(seen.kubernetes.kind === 'read' ? [] : await Promise.all(seen.nodes.map((one) => occupantOf(one, search)))),
     ].flat();
     if (others.length === 0) return seen;
-    // The machine that has the VIP belongs to this cluster, then.
+    // Drop `vipTaken`: the VIP's holder is taken to be one of these machines.
     const { vipTaken: _, ...rest } = seen;
     return { ...rest, others };
   };
 }
 
-/** Members of etcd that no observed node answered for. Members reach each other, also where this computer does not reach them. */
+/** Finds etcd members that match no observed node. Connects through a voter, which can reach members that this computer cannot. */
 async function unaskedMembers({ nodes }: Observation, search: Search): Promise<readonly OtherMachine[]> {
   const { connector, credentials, signal } = search;
   const voter = nodes.find(isVoter);
@@ -56,7 +56,7 @@ async function unaskedMembers({ nodes }: Observation, search: Search): Promise<r
     for (const address of peerUrls.map(hostOfUrl)) {
       const meeting = await meetThrough({ connector, credentials, name, address }, via, signal);
       const machine = meeting.kind === 'closed' ? undefined : await describe(meeting, signal);
-      // An etcd that does not tell who it is may be this member.
+      // An etcd that does not report its id may be this member.
       if (machine?.etcd?.kind === 'silent' || (machine?.etcd?.kind === 'member' && machine.etcd.self.id === id))
         return [{ ...machine, memberId: id }];
     }
@@ -73,7 +73,7 @@ function wasAskedAs({ id, peerUrls }: EtcdMember, { reached, facts }: NodeObserv
   return etcd?.kind === 'member' ? etcd.self.id === id : etcd !== undefined && hosts.includes(reached.address);
 }
 
-/** A search of the subnet, where nothing shows a working etcd. A machine that does not answer any more must count as a member. */
+/** Searches the subnet for etcd data if no working etcd was seen. A found machine that stops answering must count as a member. */
 async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): Promise<readonly OtherMachine[]> {
   const isWorking = kubernetes.kind === 'read' || nodes.some(({ facts }) => valueOf(facts.etcd)?.kind === 'member');
   // No machine can run with secrets that are still being made.
@@ -83,7 +83,7 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
       if (meeting.kind === 'met') return describe(meeting, search.signal);
       const { reached } = meeting;
       const address = reached.kind === 'unreachable' ? reached.tried.join(', ') : reached.address;
-      const why = `a machine with this cluster's certificates, met by a search, has fallen silent: ${address}: ${reached.why}`;
+      const why = `a machine with this cluster's certificates, found by a search, no longer answers: ${address}: ${reached.why}`;
       return { address, etcd: silent(why) };
     }),
   );
@@ -96,7 +96,7 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   const spec = search.cluster.nodes.find((node) => node.name === name);
   const address = spec && wantedIp(spec);
   if (spec === undefined || address === undefined) return [];
-  // The addresses of a new cluster are all silent, and each try would take seconds.
+  // Connect only if there is a reason: a new cluster's addresses are all unused, and each attempt would take seconds.
   const isSuspect = search.at?.has(name) === true || search.reach.hasSeenConfigAt(address);
   if (reached.kind !== 'mistaken' && !(reached.kind === 'maintenance' && isSuspect)) return [];
   const meeting = await meet({ connector, credentials, name, address }, signal);

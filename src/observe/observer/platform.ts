@@ -40,7 +40,7 @@ export function platformLook(parts: PlatformParts): FurtherLook {
       }
     };
     const first = await look();
-    // One lost answer must not put the installed add-ons into a plan.
+    // Retry once, so that a transient failure does not put installed add-ons into the plan.
     return { ...seen, platform: first.kind === 'unread' && isWhole(request) ? await look() : first };
   };
 }

@@ -1,17 +1,17 @@
-/** The last look at each node, for callers that need more facts at once: facts that were read a moment ago are not asked for again. */
+/** Keeps each node's last observation briefly, so that callers which need more facts do not repeat its requests. */
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { OpenConnection } from '../discovery/node-connection.ts';
 
 interface Look {
-  /** Its session remembers the facts that were read, and asks the node for the rest. */
+  /** A connection whose session caches the answers so far, and asks the node for the rest. */
   readonly connection: OpenConnection;
   /** Every fact was asked for. */
   readonly isWhole: boolean;
 }
 
-/** From the end of a look to the next check of its facts. */
+/** How long a node's observation can be reused as current. */
 const SAME_MOMENT_MS = 500;
-/** From the end of a look at the whole cluster, which may take long itself, until its health is judged. */
+/** How long health checks can reuse a full observation. Counted from its end, since it may take long itself. */
 const JUST_NOW_MS = 5_000;
 
 interface Kept extends Look {
@@ -32,25 +32,25 @@ export class LatestLooks {
     this.#looks.set(node, { ...look, at, goodUntil: at + JUST_NOW_MS });
   }
 
-  /** Only from this very moment. */
+  /** The node's connection, if it was observed within `SAME_MOMENT_MS`. */
   recent(node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
     return look !== undefined && monotonic(this.#clock) - look.at < SAME_MOMENT_MS ? look.connection : undefined;
   }
 
-  /** Not older than that. */
+  /** The node's connection, if it was observed at or after `at`. */
   since(at: number, node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
     return look !== undefined && look.at >= at ? look.connection : undefined;
   }
 
-  /** The look at the whole cluster that began then has ended. */
+  /** Marks the end of the observation that began at `startedAt`, and restarts its entries' lifetime. */
   endRun(startedAt: number): void {
     const goodUntil = monotonic(this.#clock) + JUST_NOW_MS;
     for (const [node, look] of this.#looks) if (look.at >= startedAt) this.#looks.set(node, { ...look, goodUntil });
   }
 
-  /** The last whole look, once and right after it: a caller that looks again wants to see changes. */
+  /** Hands out the last full observation once, while it is fresh. A caller that asks again wants new data. */
   takeWhole(node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
     if (look?.isWhole !== true || monotonic(this.#clock) >= look.goodUntil) return undefined;

@@ -1,4 +1,7 @@
-/** Finds objects of APIs that the Kubernetes of the file no longer serves: after the upgrade they cannot be read, or their manifests not applied. */
+/**
+ * Finds objects of APIs that the target Kubernetes version removes. After the upgrade they cannot be read, or their manifests cannot be
+ * applied.
+ */
 import { removedResources, type RemovedResource } from '../../catalog/kubernetes-apis.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';

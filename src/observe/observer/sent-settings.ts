@@ -1,6 +1,6 @@
 /**
- * The settings that runs on this computer have sent to nodes, by their keyed digests. The cluster's own record is out of reach when a setting keeps the
- * API from starting: then this shows that the file had the setting, so that taking it out of the file takes it off the node.
+ * A local record of the settings sent to nodes, as keyed digests. If a setting keeps the API server from starting, the cluster's own record is
+ * unreachable. This one then shows that the setting came from the file, so removing it there also removes it from the node.
  */
 import * as z from 'zod';
 import type { Notes } from '../../store/notes.ts';
@@ -8,7 +8,7 @@ import type { Notes } from '../../store/notes.ts';
 const NOTE = 'sent-settings.json';
 const NOTE_FORM = z.object({ v: z.literal(1), marks: z.array(z.string()) });
 
-/** Empty where there is no note, or one of a newer Ichor. */
+/** Empty if there is no record, or a newer Ichor wrote it. */
 export async function readSentSettings(notes: Notes | undefined): Promise<ReadonlySet<string>> {
   try {
     return new Set(NOTE_FORM.parse(JSON.parse((await notes?.read(NOTE)) ?? '')).marks);
@@ -17,7 +17,7 @@ export async function readSentSettings(notes: Notes | undefined): Promise<Readon
   }
 }
 
-/** What the file had before is kept until a run has applied everything. A failed write stops no run: the cluster has its own record. */
+/** Keeps earlier entries until a run has applied everything. A failed write is ignored, since the cluster has its own record. */
 export async function noteSentSettings(notes: Notes, marks: readonly string[], isAllApplied: boolean): Promise<void> {
   const former = isAllApplied ? [] : await readSentSettings(notes);
   await notes.write(NOTE, JSON.stringify({ v: 1, marks: [...new Set([...former, ...marks])] })).catch(() => undefined);

@@ -1,6 +1,6 @@
 /**
- * Somebody has bootstrapped etcd on a second control plane: two clusters with the same secrets, each with a Kubernetes of its own. What
- * tells them apart is read here, so that a person can say which one is in use.
+ * After a second etcd bootstrap, two Kubernetes clusters share the same secrets. Reads what distinguishes them, so that the user can tell
+ * which one is in use.
  */
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { etcdClusters } from '../facts/etcd-clusters.ts';
@@ -9,7 +9,7 @@ import { isWhole, type FurtherLook } from './further-looks.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
 const ANSWER_MS = 5_000;
-/** A balancer may have control planes of both behind it, and sends each connection to another one. */
+/** Ask the endpoint several times, since a load balancer may spread connections over both clusters. */
 const ENDPOINT_LOOKS = 4;
 
 export function separateEtcdsLook(parts: EndpointParts): FurtherLook {

@@ -1,6 +1,6 @@
 /**
- * Hears why an install or the first boot of an upgrade fails. Talos says the reason as an event and keeps its API open for some seconds only, in
- * which nobody may look: so the events of a node are followed meanwhile. Up to 1.12 there is no API during an install, and nothing to hear.
+ * Captures why an install or an upgrade's first boot fails. Talos reports the reason as an event and closes its API seconds later, so polling
+ * could miss it. Up to Talos 1.12 there is no API during an install.
  */
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 
@@ -13,16 +13,16 @@ type WatchedSequence = 'install' | 'boot';
 
 export class SequenceWatch {
   readonly #followed = new Map<string, Followed>();
-  /** By node and sequence. */
+  /** Keyed by node and sequence. */
   readonly #failures = new Map<string, string>();
   readonly #onNews: (node: string) => void;
 
-  /** Told when a sequence has failed. */
+  /** `onNews` is called when a sequence fails. */
   constructor(onNews: (node: string) => void) {
     this.#onNews = onNews;
   }
 
-  /** The stream brings all events since the node's boot, so that it does not matter when it begins. */
+  /** The stream replays all events since boot, so it can start at any time. */
   follow(node: string, session: TalosNodeSession): void {
     const before = this.#followed.get(node);
     if (before?.session === session) return;
@@ -32,7 +32,7 @@ export class SequenceWatch {
     void this.#listen(node, followed);
   }
 
-  /** In Talos' words; undefined while none has failed. */
+  /** Talos' error message, or undefined if the sequence has not failed. */
   failureOf(node: string, sequence: WatchedSequence): string | undefined {
     return this.#failures.get(`${node} ${sequence}`);
   }
@@ -57,9 +57,9 @@ export class SequenceWatch {
         this.#onNews(node);
       }
     } catch {
-      // The node reboots, or the session was closed: what was heard stays.
+      // The node is rebooting, or the session was closed. Recorded failures are kept.
     }
-    // A boot may take longer than a connection lasts: the next look follows it again.
+    // A boot may outlast a connection, so let the next observation subscribe again.
     if (this.#followed.get(node) === followed) this.#followed.delete(node);
   }
 }
@@ -68,7 +68,10 @@ function isWatched(sequence: string): sequence is WatchedSequence {
   return sequence === 'install' || sequence === 'boot';
 }
 
-/** `sequence failed: error running phase 2 in install sequence: task 1/1: failed, REASON`. A boot that has waited too long does not say for what. */
+/**
+ * Extracts REASON from `sequence failed: error running phase 2 in install sequence: task 1/1: failed, REASON`. A timeout names no cause, so
+ * the pending services are listed instead.
+ */
 function reasonOf(message: string, states: ReadonlyMap<string, string>): string {
   const late = /deadline exceeded/.test(message)
     ? [...states].flatMap(([service, state]) =>
@@ -79,5 +82,5 @@ function reasonOf(message: string, states: ReadonlyMap<string, string>): string 
   return /: task \d+\/\d+: failed, (?<reason>[\s\S]+)$/.exec(message)?.groups?.['reason'] ?? message;
 }
 
-/** A reason of its own: without one every abort would make an exception, with its stack. */
+/** A fixed abort reason, which avoids creating an exception with a stack trace on every abort. */
 const REPLACED = 'the node is not followed any more';

@@ -1,4 +1,4 @@
-/** Budgets that a run has taken out and not put back, and GitOps that it has paused for them. */
+/** Finds budgets that a run has suspended and not restored, and the GitOps objects that it paused for them. */
 import { suspendedBudgets, type SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import { pausedGitOps, type PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { Observation } from '../facts/observation.ts';
@@ -7,12 +7,12 @@ import { isWhole, type FurtherLook } from './further-looks.ts';
 type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
 
 /**
- * The same observer. It looks for them with the whole cluster, and then as long as there are some. Those that were seen last count while nobody
- * answers: else they would seem to be put back.
+ * Reads the leftovers in each full observation, and then for as long as any remain. If a read fails, the last result is kept, or they would
+ * appear restored.
  */
 export function suspendedBudgetsLook(): FurtherLook {
   let left: Leftovers = {};
-  /** The first look may meet an API server that does not answer yet. */
+  /** Stays true until a read succeeds, since the API server may not answer at first. */
   let isOwed = false;
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();

@@ -2,11 +2,11 @@
 
 export type ProbeAnswer =
   | { readonly kind: 'holds'; readonly text: string }
-  /** Not so, or it could not be asked. */
+  /** The condition is not met, or could not be checked. */
   | { readonly kind: 'fails'; readonly text: string }
-  /** Not so, for a reason that is no failure: something that others put into the cluster is not there yet. */
+  /** The condition is not met yet, because something that others install is still missing. Not a failure. */
   | { readonly kind: 'waits'; readonly text: string }
-  /** No API shows it: a person has to look. */
+  /** No API exposes the condition, so a person must check it. */
   | { readonly kind: 'unseen'; readonly text: string };
 
 export function holds(text: string): ProbeAnswer {

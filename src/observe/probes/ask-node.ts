@@ -1,4 +1,4 @@
-/** Asks one probe of one node, over its Talos API or at its Node object. */
+/** Runs one probe against one node, through its Talos API or its Node object. */
 import { assertNever, messageOf } from '../../base/errors.ts';
 import { describeProbe, type NodeProbe } from '../../catalog/probes/probe.ts';
 import type { ConfigMap, KubernetesNode, ObjectPlace } from '../../kubernetes/port.ts';
@@ -13,13 +13,13 @@ import { judgeProvisionerPath } from './provisioner-path.ts';
 
 export interface AskedNode {
   readonly reader: NodeReader;
-  /** Its Node object; a reason why there is none. */
+  /** The Node object, or the reason why there is none. */
   kubernetesNode(): Promise<KubernetesNode | string>;
-  /** Of the cluster. Rejects when Kubernetes does not answer. */
+  /** Reads a ConfigMap. Rejects if Kubernetes does not answer. */
   configMap(place: ObjectPlace): Promise<ConfigMap | undefined>;
 }
 
-/** A call that fails is an answer, with its reason. */
+/** A failed call becomes a failing answer with the reason. */
 export async function askNode(probe: NodeProbe, node: AskedNode, signal: AbortSignal): Promise<ProbeAnswer> {
   try {
     return await ask(probe, node);
@@ -93,7 +93,7 @@ async function askKernel(
   switch (probe.kind) {
     case 'kernel-module': {
       const name = probe.name.replaceAll('-', '_');
-      // A driver that is built into the kernel is no loaded module; sysfs knows it.
+      // A built-in driver is not listed as a loaded module, but appears in sysfs.
       const isThere = (await reader.modules()).has(name) || (await reader.file(`/sys/module/${name}`)) !== undefined;
       return judged(probe, isThere, `the kernel module ${probe.name} is not loaded`);
     }
@@ -116,7 +116,7 @@ async function askKernel(
       const pattern = new RegExp(probe.pattern);
       const line = (await reader.kernelLog()).find((candidate) => pattern.test(candidate));
       return line === undefined
-        ? unseen(`the kernel log does not show ${probe.says}, or no longer`)
+        ? unseen(`the kernel log does not show ${probe.says}, but the line may have been overwritten`)
         : holds(describeProbe(probe));
     }
     case 'pci-driver':
@@ -154,7 +154,7 @@ async function askFile(probe: Of<'file' | 'file-content'>, reader: NodeReader): 
   return judged(probe, content === probe.content, `${probe.path} says ${content.slice(0, 80)}, not ${probe.content}`);
 }
 
-/** What the kernel says of the running timer, not what Talos was told. */
+/** Checks the running timer in sysfs, not its config in Talos. */
 async function askWatchdog({ device, timeout }: Of<'watchdog'>, reader: NodeReader): Promise<ProbeAnswer> {
   const read = async (name: string): Promise<string | undefined> => {
     const path = `/sys/class/watchdog/${device}/${name}`;

@@ -1,18 +1,21 @@
-/** Whether a node has what a held-back part of its config needs, and whether it has the part: `config B only after condition A on the node`. */
+/**
+ * Checks a feature gate, which holds back part of a config until a condition is met on the node: whether the condition holds, and whether the
+ * node has that part.
+ */
 import type { FeatureGate, GateCondition } from '../../catalog/features/feature.ts';
 import { fails, holds, waits, type ProbeAnswer } from './answer.ts';
 import type { NodeReader } from './node-reader.ts';
 
-/** Talos merges all parts of containerd's configuration into it. */
+/** The file into which Talos merges all containerd config fragments. */
 const MERGED = '/etc/cri/conf.d/cri.toml';
 
-/** The first condition that does not hold on the node; undefined when the part may be given to it. */
+/** The gate's first unmet condition. Undefined if the gate is open. */
 async function shutBy(gate: FeatureGate, reader: NodeReader): Promise<GateCondition | undefined> {
   for (const condition of gate.until) if (!(await isMet(condition, reader))) return condition;
   return undefined;
 }
 
-/** Whether the node has all that its held-back parts need. */
+/** Whether the node meets the conditions of all gates. */
 export async function areOpen(gates: readonly FeatureGate[], reader: NodeReader): Promise<boolean> {
   for (const gate of gates) if ((await shutBy(gate, reader)) !== undefined) return false;
   return true;

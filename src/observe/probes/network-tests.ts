@@ -1,6 +1,6 @@
 /**
- * Tests, from the node itself, of the ways out that a changed config relies on: resolvers, gateways and time servers. Talos takes any address for them,
- * and calls a dead resolver healthy.
+ * Tests a changed config's resolvers, gateways and time servers from the node itself. Talos accepts any address for them, and reports a dead
+ * resolver as healthy.
  */
 import { isIP } from 'node:net';
 import { isTalosError } from '../../talos-api/errors.ts';
@@ -48,7 +48,7 @@ export function waysOutOf(config: string): Readonly<Record<'gateways' | 'resolve
   return { gateways, resolvers: nameservers };
 }
 
-/** A packet makes the kernel ask for the gateway's hardware address, which a router tells even when it answers nothing else. */
+/** Sending a packet triggers an ARP request for the gateway, which a router answers even if it drops everything else. */
 async function testGateway(node: TestedNode, gateway: string): Promise<TestResult> {
   if (isIP(gateway) !== 4)
     return { kind: 'untested', why: `the gateway ${gateway}: Talos does not report IPv6 neighbours` };
@@ -65,8 +65,8 @@ async function testGateway(node: TestedNode, gateway: string): Promise<TestResul
 const ARP_COMPLETE = 0x2;
 
 /**
- * Has the node make one DNS query; `failure` is undefined when it was answered. The only lookup that Talos makes on request is that of a time
- * server. The name is new, so no cache knows it, and any answer will do.
+ * Makes the node send one DNS query; `failure` is undefined if it was answered. Talos looks up only time servers on request, so this asks for
+ * the time. The name is unique to bypass caches, and any answer will do.
  */
 export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
   const answer = await whyNoTime(node, `ichor-${Math.round(now)}.invalid.`);
@@ -85,21 +85,21 @@ async function testResolvers(node: TestedNode, resolvers: readonly string[], now
 
 const HOST_DNS = '127.0.0.53';
 
-/** Any change of the network may cut the way to them. */
+/** Always tested, since any network change may cut off the time servers. */
 async function testTime(node: TestedNode): Promise<TestResult> {
   const { session, options } = node;
   const status = await readOne(session, timeStatusKind, undefined, options);
   if (status === undefined || status.isOff || !status.isSynced)
-    return { kind: 'untested', why: `the way beyond its own network: ${node.name} has no time server to ask` };
+    return { kind: 'untested', why: `outbound connectivity: ${node.name} has no time server to ask` };
   const why = await whyNoTimeServer(node, (await readOne(session, timeServersKind, undefined, options)) ?? []);
   if (why === undefined) return PASSED;
   return {
     kind: 'failed',
-    waitingFor: `${node.name} to reach a time server (${why}), which shows that its network leads out`,
+    waitingFor: `${node.name} to reach a time server (${why}), as a test of outbound connectivity`,
   };
 }
 
-/** Undefined when one of them answers the node. */
+/** Undefined if one of the servers answers the node. */
 export async function whyNoTimeServer(node: TestedNode, servers: readonly string[]): Promise<string | undefined> {
   let why = 'it knows none';
   for (const server of servers.slice(0, MOST_SERVERS)) {
@@ -110,10 +110,10 @@ export async function whyNoTimeServer(node: TestedNode, servers: readonly string
   return why;
 }
 
-/** Each takes 5 s to be silent, and the time of a try runs on. */
+/** Each dead server takes 5 s to time out, while the try-mode timer keeps running. */
 const MOST_SERVERS = 3;
 
-/** The node's own words; a call that does not reach the node is no result, and rejects. */
+/** The node's error for a time query, if any. Rejects if the call does not reach the node. */
 async function whyNoTime({ session, options }: Asked, server: string): Promise<string | undefined> {
   try {
     await session.time({ server }, { ...options, timeoutMs: LOOKUP_MS });

@@ -1,4 +1,4 @@
-/** Reads facts of one node for probes. Each fact is read once for all probes of one look, and never kept longer. */
+/** Reads one node's facts for probes. Each fact is cached for a single health evaluation. */
 import { once, onceFor } from '../../base/once.ts';
 import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import type { FileEntry } from '../../talos-api/port-node.ts';
@@ -21,7 +21,7 @@ export interface NodeReader {
   readonly options: CallOptions;
   image(): Promise<BootedImage>;
   services(): Promise<readonly ServiceInfo[]>;
-  /** Loaded ones; what is built in is not among them. */
+  /** The loaded kernel modules, without built-in drivers. */
   modules(): Promise<ReadonlySet<string>>;
   params(): Promise<readonly KernelParam[]>;
   /** The running command line, split. */

@@ -1,6 +1,6 @@
 /**
- * Whether local-path-provisioner keeps the volumes of pods where the node has its volume for them. By its own rules: an entry of the node wins over
- * the default, and without either it refuses (rancher/local-path-provisioner provisioner.go, getPathOnNode).
+ * Checks that local-path-provisioner stores data on the node's dedicated volume. Follows the provisioner's rules: a node's entry overrides the
+ * default, and without either it refuses (rancher/local-path-provisioner provisioner.go, getPathOnNode).
  */
 import * as z from 'zod';
 import type { NodeProbe } from '../../catalog/probes/probe.ts';
@@ -10,10 +10,10 @@ import { fails, holds, waits, type ProbeAnswer } from './answer.ts';
 type ProvisionerPath = Extract<NodeProbe, { readonly kind: 'provisioner-path' }>;
 
 export interface PathFacts {
-  /** As Kubernetes calls it. */
+  /** The node's name in Kubernetes. */
   readonly nodeName: string;
   readonly config: ConfigMap | undefined;
-  /** Where the volume is mounted; undefined while it is not. */
+  /** The volume's mount point; undefined while it is unmounted. */
   readonly mountedAt: string | undefined;
 }
 
@@ -40,7 +40,7 @@ export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): 
     : fails(`local-path-provisioner makes volumes in ${stray}, and ${volume} is mounted at ${mountedAt}`);
 }
 
-/** Of all storage classes; undefined when the text is not what the provisioner takes. */
+/** The node's directories across all storage classes. Undefined if the provisioner's config is invalid. */
 function foldersOf({ data }: ConfigMap, nodeName: string): readonly string[] | undefined {
   const parsed = schema.safeParse(parseJson(data['config.json']));
   if (!parsed.success) return undefined;

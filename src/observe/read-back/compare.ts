@@ -63,7 +63,7 @@ export interface Comparison extends Expectation {
   readonly readBack: ReadBack;
 }
 
-/** A setting that a node has accepted and does not run. It holds no secret. */
+/** A setting that a node has accepted, but that is not in effect. Contains no secret. */
 export interface IneffectiveSetting {
   /** The key in `READ_BACKS`, or the name of the fact that shows it. */
   readonly readBack: string;

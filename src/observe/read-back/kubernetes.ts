@@ -1,4 +1,7 @@
-/** Read-backs of a node's part in the cluster. They read what Talos has derived for each component, which it restarts when that changes. */
+/**
+ * Read-backs of a node's Kubernetes and cluster settings. They read the config that Talos derives for each component; Talos restarts the
+ * component when that changes.
+ */
 import { mapAt, textAt, textsAt, valueAt, type Words } from '../../talos/effective/words.ts';
 import { canonicalCidr } from './links.ts';
 import {

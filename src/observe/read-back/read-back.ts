@@ -70,7 +70,7 @@ export function specOf(live: LiveState, type: LiveType, id: string): unknown {
   return live.get(type)?.find(({ metadata }) => metadata.id === id)?.spec;
 }
 
-/** Expects nothing where the config leaves the value to Talos, to DHCP or to the platform. */
+/** Expects nothing if the config leaves the value to Talos, DHCP or the platform. */
 export function expectValue(
   setting: string,
   wanted: string | undefined,

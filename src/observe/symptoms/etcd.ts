@@ -1,9 +1,9 @@
-/** What a running member of etcd says of its cluster: a lost majority, and alarms. */
+/** Problems that a running etcd member reports: lost quorum, and alarms. */
 import { alarmsIn, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { EtcdMemberStatus } from '../../talos-api/port.ts';
 import type { NodeProblem, ProblemSource } from './problem.ts';
 
-/** A member answers this by itself, so it does not take long unless etcd hangs. */
+/** The timeout for a status request. A member answers locally, so it is fast unless etcd hangs. */
 export const ETCD_ANSWER_MS = 4_000;
 
 export async function readEtcdProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
@@ -21,7 +21,7 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
   return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', ...alarmWords(alarm) }));
 }
 
-/** Undefined where etcd does not run or does not answer. Every etcd call hangs before the service runs. */
+/** Undefined if etcd is not running or does not answer. Every etcd call hangs until the service runs. */
 export async function readEtcdStatus({
   session,
   options,

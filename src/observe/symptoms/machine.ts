@@ -10,12 +10,12 @@ import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
-/** Talos calls STATE failed from its first config until the installer has written a system disk. */
+/** Talos reports STATE as failed from the first config until the installer has written the system disk. */
 export function waitsForInstall(volumeError: string): boolean {
   return volumeError.includes('no such attribute(s): system_disk');
 }
 
-/** Talos' own volumes, without which no boot ends. */
+/** Reports failures of Talos' system volumes, which block the boot. */
 export async function readVolumeProblems({ session, options }: ProblemSource): Promise<readonly NodeProblem[]> {
   if ((await readOne(session, machineStatusKind, undefined, options))?.stage === 'running') return [];
   return (await readAll(session, volumeStatusKind, options))
@@ -60,7 +60,7 @@ export async function readDiagnostics({ session, options }: ProblemSource): Prom
 
 const LABEL_ERROR = /NodeApplyController.*is not allowed to modify labels: ([\w./, -]+)/;
 
-/** The log keeps an error after its label is gone from the config. A control plane writes its Node as an administrator. */
+/** Checks the log against the current labels, since old errors stay in it. Skips control planes, which write their Node as an administrator. */
 export async function readLabelProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const { session, options, services } = source;
   if (services.some(({ id }) => id === 'etcd')) return [];

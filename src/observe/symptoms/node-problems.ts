@@ -1,4 +1,4 @@
-/** What a node says is wrong with it. Waits, `ichor status` and `ichor services` all name causes from here. */
+/** Collects the problems that a node reports. Waits, `ichor status` and `ichor services` all take their causes from here. */
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readEtcdProblems } from './etcd.ts';
 import { readDiagnostics, readLabelProblems, readTimeProblems, readVolumeProblems } from './machine.ts';
@@ -18,7 +18,7 @@ const READERS: readonly ProblemReader[] = [
   readLabelProblems,
 ];
 
-/** Of a node that runs its config. Rejects when it does not answer. */
+/** The node must be configured. Rejects if it does not answer. */
 export async function readNodeProblems(
   session: TalosNodeSession,
   options: CallOptions,

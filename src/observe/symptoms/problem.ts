@@ -1,4 +1,4 @@
-/** Something that a node itself reports as wrong, and what its readers share. */
+/** The type of a problem that a node reports, and helpers for its readers. */
 import { shellWord } from '../../base/shell-word.ts';
 import type { CallOptions, LogsRequest, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import type { RefusedSetting } from './refused-setting.ts';
@@ -14,12 +14,12 @@ export interface NodeProblem {
     | 'etcd-alarm'
     | 'diagnostic'
     | 'label';
-  /** The service or static pod that it keeps from working. */
+  /** The affected service or static pod. */
   readonly service?: string;
-  /** Without the name of the node. The same at each look while the cause lasts. */
+  /** Omits the node's name, and stays the same between polls while the cause lasts. */
   readonly message: string;
   readonly hint: string;
-  /** Present if the service crashes because it refuses a setting. A static pod also tells the image that refused it. */
+  /** Present if the service crashes because it refuses a setting. For a static pod it includes the image. */
   readonly refused?: RefusedSetting & { readonly image?: string | undefined };
 }
 
@@ -29,10 +29,10 @@ export interface ProblemSource {
   readonly services: readonly ServiceInfo[];
 }
 
-/** Each asks more than the usual resources only where these show a sign of trouble. */
+/** A reader makes extra requests only if the usual resources indicate trouble. */
 export type ProblemReader = (source: ProblemSource) => Promise<readonly NodeProblem[]>;
 
-/** Empty where the node has no such log. Talos keeps a megabyte of each. */
+/** Empty if the node has no such log. Talos keeps a megabyte of each. */
 export async function readLog({ session, options }: ProblemSource, request: LogsRequest): Promise<readonly string[]> {
   const lines: string[] = [];
   try {
@@ -46,8 +46,8 @@ export async function readLog({ session, options }: ProblemSource, request: Logs
 const LONGEST_QUOTE = 240;
 
 /**
- * A node's words on one line, without what changes from try to try: the time and place of a log line, and local ports. Go puts the cause
- * at the end, so a long text loses its beginning.
+ * Reduces a node's message to one stable line, without timestamps, source locations and local ports. Long text is cut at the start, since Go
+ * puts the cause at the end.
  */
 export function quoted(text: string): string {
   const line = text
@@ -59,12 +59,12 @@ export function quoted(text: string): string {
   return line.length <= LONGEST_QUOTE ? line : `…${line.slice(-LONGEST_QUOTE)}`;
 }
 
-/** The content of a string as Go's `%q` and JSON write it. */
+/** Removes the escapes of Go's `%q` and of JSON. */
 export function unescaped(text: string): string {
   return text.replaceAll(/\\(.)/g, (_, sign: string) => (sign === 'n' || sign === 't' ? ' ' : sign));
 }
 
-/** Commands in a hint say NODE for the name of the node. */
+/** Replaces the placeholder NODE in a hint with the node's name. */
 export function hintFor(node: string, { hint }: Pick<NodeProblem, 'hint'>): string {
   return hint.replaceAll('NODE', shellWord(node));
 }

@@ -1,4 +1,4 @@
-/** Recognises the last words of a component that refuses its settings. Unlike other crashes, no restart ends these. */
+/** Recognises the log line of a component that refuses its settings. Unlike other crashes, a restart never fixes these. */
 
 /** The groups of a pattern are the refused flag and value, as far as the message names them. */
 const REFUSALS: readonly RegExp[] = [
@@ -13,7 +13,7 @@ const REFUSALS: readonly RegExp[] = [
 ];
 
 export interface RefusedSetting {
-  /** Without dashes in front. */
+  /** The flag's name, without leading dashes. */
   readonly flag?: string | undefined;
   /** The whole value, or one entry of a list. */
   readonly value?: string | undefined;

@@ -6,11 +6,11 @@ import { parseRefusal } from './refused-setting.ts';
 /** A Bootstrap stops etcd's service, and with it the pull; the next one begins at once. */
 const CANCELLED = 'context canceled';
 
-/** Talos tries a pull for 20 minutes, and says what is wrong only in the log of machined, once for each error. */
+/** Talos retries a pull for 20 minutes, and reports each error only once, in machined's log. */
 export async function readPullProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const pulling = source.services.filter(({ events }) => events.at(-1)?.message === 'Running pre state');
   if (pulling.length === 0) return [];
-  // All of it: machined also logs every call to its API there, so the error is soon thousands of lines back.
+  // Read the whole log: machined also logs every API call, so the error is soon thousands of lines back.
   const log = await readLog(source, { id: 'machined' });
   return pulling.flatMap(({ id }) => {
     const failure = failedPull(log, id);
@@ -24,7 +24,7 @@ export const PULL_HINT =
 /** `retrying error: failed to pull image "registry.k8s.io/etcd:v3.6.12": failed to resolve reference …` */
 const PULL_ERROR = /retrying error: failed to pull image "([^"]+)": (.*)/;
 
-/** The last error of the pull that the service is at, unless the pull has made progress since. */
+/** The last error of the service's current pull, unless the pull has made progress since. */
 export function failedPull(log: readonly string[], service: string): string | undefined {
   let failure: { readonly image: string; readonly why: string } | undefined;
   for (const line of log) {

@@ -35,7 +35,7 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
 /** While an API server is replaced, the new one finds the port in use, and the controllers lose their lease or cannot start. */
 const HANDOVER =
   /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy|(?:localhost|127\.0\.0\.1):(?:7445|6443)\b.*(?:connection re(?:fused|set)|EOF)/i;
-/** The kubelet's back-off takes five minutes for so many restarts, and no handover takes that long. */
+/** With the kubelet's back-off, this many restarts take five minutes, longer than any handover. */
 const HANDOVER_RESTARTS = 6;
 
 async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem | undefined> {
@@ -46,7 +46,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
     const message = `${pod.image || service} cannot be pulled${why === '' ? '' : `: ${why}`}`;
     return { kind: 'pull', service, message, hint: PULL_HINT };
   }
-  // After each crash the kubelet reports the container as ended for some seconds, and only then that it backs off.
+  // After each crash the kubelet reports the container as terminated for a few seconds before CrashLoopBackOff.
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
   const log = await lastLines(source, pod.id);
@@ -63,7 +63,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   };
 }
 
-/** A controller manager that loses its lease goes on to log a line for each controller that stops. */
+/** Reads 300 lines, since a controller manager that loses its lease then logs a line for every controller that stops. */
 async function lastLines(source: ProblemSource, pod: string): Promise<readonly string[]> {
   const containers = await source.session.containers(source.options).catch(() => []);
   const ended = containers.find((container) => container.pod === pod && !container.isRunning);
