@@ -152,7 +152,7 @@ test('a reboot is not done before storage has its copies again', async () => {
 
   const wait = await lastingWait(running, { verb: 'reboot', node: 'w-1' });
 
-  expect(wait).toContain('all to be as before: the Longhorn volume data is degraded');
+  expect(wait).toContain('the cluster to recover: the Longhorn volume data is degraded');
 });
 
 test('a resumed upgrade uncordons its node while storage is degraded', async () => {

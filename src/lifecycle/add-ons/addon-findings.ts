@@ -16,7 +16,7 @@ export function stateFindings(wanted: WantedAddon, { installed, foreign }: Addon
     ...(overwrites ? [] : edits).map((message): Finding => ({
       ...byRule('addon-edited'),
       message,
-      hint: `To keep that, put it into the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
+      hint: `To keep the edit, put it into the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
     })),
     ...(adopts ? [] : foreignSecrets).map((secret): Finding => ({
       severity: 'notice',
@@ -45,7 +45,7 @@ function ownerFinding(title: string, { name, owner, version, ignored }: ForeignA
     severity: 'notice',
     rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
     message: `${title} ${version ?? 'of an unknown version'} belongs to ${owner}, so the file's version and values have no effect${differences}`,
-    hint: `\`ichor apply --confirm adopt:addon/${name}\` gives all of it to Ichor, with the file's values.${first}`,
+    hint: `\`ichor apply --confirm adopt:addon/${name}\` lets Ichor manage the whole add-on, with the file's values.${first}`,
   };
 }
 

@@ -64,7 +64,7 @@ function hasStopped({ facts }: NodeObservation): boolean {
 function removedFinding({ node, seen }: Plane): Finding {
   return about(node, {
     ...byRule('etcd-member-removed'),
-    message: `${node.name} was removed from etcd and still has its old data: it cannot join with that`,
+    message: `${node.name} was removed from etcd and still has its old data, which keeps it from joining again`,
     hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
   });
 }

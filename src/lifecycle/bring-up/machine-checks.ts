@@ -258,7 +258,7 @@ function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly F
     about(node, {
       ...byRule('node-disk-pressure'),
       message: `${node.name} has DiskPressure: images that are pulled there are evicted before they are used`,
-      hint: '`ichor status --evidence` shows what fills it, and what helps.',
+      hint: '`ichor status --evidence` shows what fills the disk, and how to free space.',
     }),
   ];
 }

@@ -80,7 +80,7 @@ export const defragmentEtcd = defineStep<NodeStep>({
       const size = async (): Promise<string> => decimalSize((await session.etcdStatus(options)).dbSizeBytes);
       const before = await size();
       await session.etcdDefragment(options);
-      report(`its database had ${before}, and has ${await size()}`);
+      report(`its database size went from ${before} to ${await size()}`);
     }),
   },
 });

@@ -21,7 +21,7 @@ export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname
       ...(hostname !== '' && hostname !== node.name && { name: hostname }),
       ...(node.role === 'worker' && { isNamesake: true }),
     },
-    because: `etcd counts ${hostname || node.name} as long as it is on its list`,
+    because: `etcd counts ${hostname || node.name} towards quorum until the member is removed`,
     impact: 'live',
     waitsFor: planned(draft, [`shut-down/${node.name}`]),
     waitingFor: `${node.name} to be removed from etcd`,

@@ -187,7 +187,7 @@ function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly Nod
           `the old network and ${subnet} must be routed to each other until the last node has moved; if they are not, the first node goes back to its old address, and no other one is touched`,
         ]
       : []),
-    ...(reserved.length > 0 ? [`your DHCP server must have these reservations before: ${reserved.join(', ')}`] : []),
+    ...(reserved.length > 0 ? [`your DHCP server must have these reservations first: ${reserved.join(', ')}`] : []),
     ...(fixed.length > 0 ? [`no DHCP server may hand out ${fixed.join(', ')}`] : []),
     ...(endpoint.outside === undefined || planes.length === 0
       ? []

@@ -140,9 +140,13 @@ function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]):
 function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
   const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
   if (hiding.length > 0 && etcd.lives === undefined)
-    throw new IchorError('refused', `${hiddenEtcdText(hiding)}: that data would come back beside the backup's`, {
-      hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and stop that when it waits for etcd. Then run this again.`,
-    });
+    throw new IchorError(
+      'refused',
+      `${hiddenEtcdText(hiding)}: that data would start a second etcd beside the restored one`,
+      {
+        hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and stop that when it waits for etcd. Then run this again.`,
+      },
+    );
 }
 
 function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string[]): void {

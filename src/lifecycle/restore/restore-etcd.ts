@@ -34,7 +34,7 @@ export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, af
     node: node.name,
     args: {
       volumes: etcdVolumes(seen),
-      destroys: [`the etcd data on ${node.name}, and with its volume EPHEMERAL what pods keep there`],
+      destroys: [`the etcd data on ${node.name}, and all pod data on its EPHEMERAL volume`],
       confirm: [node.name],
       endsEtcd: draft.inventory.etcd.lives !== undefined || undefined,
     },

@@ -56,7 +56,7 @@ export function planLeaving(
     throw new IchorError('refused', `${name} still runs, and only its Talos API does not answer`, {
       hint: 'Nothing was changed. Restart it, so that it can leave by itself, or switch it off for good. Then run this again.',
     });
-  const loss = `${name} does not answer, so that it cannot leave by itself: booted again with its old disk, it would disturb the cluster`;
+  const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
   const hint = 'Switch it on, unless it is gone for good.';
   if (isUnseen && !isStopped)
     asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });

@@ -173,7 +173,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     'refused',
     `etcd would not let ${seen.node} go: ${away.join(', ')} ${plural(away.length, 'is', 'are')} not there`,
     {
-      hint: `Nothing was changed. Of three members one may leave only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
+      hint: `Nothing was changed. A member can leave a three-member etcd only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
     },
   );
 }

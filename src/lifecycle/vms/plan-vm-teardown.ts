@@ -35,7 +35,11 @@ export function planVmPreparation(
   const machine = vmOf(draft, node, purpose === 'delete' ? 'vm' : 'disk');
   if (machine === undefined) return undefined;
   prepareVm.add(draft, {
-    ...sketchOf(node, { because: 'nothing is erased before it is known to work', ...work }, 'the checks on Proxmox'),
+    ...sketchOf(
+      node,
+      { because: 'the later steps must be known to work before anything is erased', ...work },
+      'the checks on Proxmox',
+    ),
     args: { ...argumentsOf(machine, {}), purpose },
   });
   return `prepare-vm/${node}`;

@@ -102,7 +102,7 @@ function keptNetwork({ title }: AddonObservation): Finding {
   return {
     severity: 'notice',
     rule: 'leftover-addon',
-    message: `the cluster has the network of ${title}, which Ichor installed and the file does not name any more; it stays, or no pod would have a network`,
+    message: `the cluster has the network of ${title}, which Ichor installed and the file does not name any more; it is kept, because pods would have no network without it`,
     hint: 'Name it in `network.cni` again, or let your GitOps repository take it over.',
   };
 }

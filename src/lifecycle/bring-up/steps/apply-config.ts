@@ -217,7 +217,7 @@ async function assertDisks(
     });
   const [first] = unread;
   if (first === undefined || (names.length > 0 && missing.length === 0)) return undefined;
-  return `${name} to say ${first}`;
+  return `${name} to report ${first}`;
 }
 
 /** Asks the node itself to check the config. In maintenance Talos 1.12 and earlier accept a dry run but answer the same for any content. */

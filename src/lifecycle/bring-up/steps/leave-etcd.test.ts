@@ -14,7 +14,7 @@ import { leaveEtcd } from './leave-etcd.ts';
 
 testJudge(leaveEtcd, {}, [
   ['still a learner', seen(secure('cp-1', LEARNER)), 'pending', 'to leave'],
-  ['gone', seen(secure('cp-1', NO_ETCD)), 'done', 'no member'],
+  ['gone', seen(secure('cp-1', NO_ETCD)), 'done', 'not a member'],
   ['promoted meanwhile', seen(secure('cp-1', VOTER)), 'done', 'a voter after all'],
   ['an etcd that does not answer', seen(secure('cp-1', SILENT_ETCD)), 'pending', 'to leave'],
   ['its etcd was not read', seen(secure('cp-1')), 'pending', 'to answer'],

@@ -138,7 +138,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
-  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows how far it is.');
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows the progress.');
   const stage = valueOf(node.facts.stage);
   if (isRepair(step) ? !takesChanges(node) : stage?.stage !== 'running')
     return pending(`${name} to finish ${stage?.stage ?? 'booting'}`);

@@ -61,7 +61,7 @@ export function planServiceWaits(draft: Draft, failing: readonly FailingService[
           node,
           item: service,
           args: { service },
-          because: `${service} on ${node} has the setting that other nodes are to get, and does not work: ${why}`,
+          because: `${service} on ${node} fails with a setting that other nodes are about to get: ${why}`,
           waitingFor: `${service} on ${node} to work`,
           estimateMs: ESTIMATES_MS.restart,
         });
@@ -87,7 +87,7 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
   const { notInEffect } = node.facts;
-  if (notInEffect.kind === 'unread') return pending(`${name} to say what is in effect (${notInEffect.why})`);
+  if (notInEffect.kind === 'unread') return pending(`${name} to report what is in effect (${notInEffect.why})`);
   const late = lateParts(node).find(({ part }) => part === service);
   if (late === undefined) return done(`${service} on ${name} works`);
   return faulty(

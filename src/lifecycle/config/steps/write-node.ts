@@ -123,7 +123,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
     await objects.merge(place, part, { signal });
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'world-moved')
-      return { kind: 'retry', why: `others to leave the Node ${name} alone for a moment` };
+      return { kind: 'retry', why: `concurrent writes to the Node ${name} to end` };
     throw reason;
   }
   return { kind: 'accepted' };

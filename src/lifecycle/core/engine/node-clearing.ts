@@ -175,7 +175,7 @@ export class NodeClearing {
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
-      return `Node ${name} to be uncordoned, and budgets to be put back (${messageOf(reason)})`;
+      return `Node ${name} to be uncordoned, and budgets to be restored (${messageOf(reason)})`;
     }
   }
 

@@ -186,7 +186,8 @@ export class StepRun {
         const left = await this.#clearing.restore(isAway, signal);
         if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
         const worse = isAway ? undefined : await this.#clearing.whyNotAsBefore(observation, signal);
-        if (worse !== undefined) return { kind: 'wait', wait: { ...AS_BEFORE, what: `all to be as before: ${worse}` } };
+        if (worse !== undefined)
+          return { kind: 'wait', wait: { ...AS_BEFORE, what: `the cluster to recover: ${worse}` } };
         await this.#clearing.endGates(signal);
         return {
           kind: 'end',

@@ -294,7 +294,9 @@ function workerLimitViolations(
     const state = missing.length === 0 ? 'in disruption' : 'away or not Ready';
     const gone = missing.find((other) => !inDisruption.includes(other));
     const hint =
-      gone === undefined ? {} : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` goes on without it.` };
+      gone === undefined
+        ? {}
+        : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` lets the run continue without it.` };
     return [{ ...full(`${away.join(', ')} ${plural(away.length, 'is', 'are')} ${state}`), ...hint }];
   }
   if (servesNothing || new Set([...away, ...coming]).size < limit) return [];

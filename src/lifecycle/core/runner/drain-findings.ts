@@ -122,7 +122,7 @@ function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: Rea
       severity: 'warning',
       rule: 'drain-budget',
       message: `the budget ${name} is put back first, and may block a drain again`,
-      hint: `\`--confirm suspend:budget/${name}\` takes it out for the time of each disruption.`,
+      hint: `\`--confirm suspend:budget/${name}\` suspends it during each disruption.`,
     }));
 }
 

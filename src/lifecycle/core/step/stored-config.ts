@@ -24,7 +24,7 @@ export async function refuseOverStored(node: OpenNode, { running, wanted, talos 
   if (canonicalConfig(stored) === canonicalConfig(withImageNeeds(running, wanted, talos))) return;
   throw new IchorError(
     'refused',
-    `${node.name} has another config stored for its next boot than the one that it runs: a change now would undo one of them`,
+    `${node.name} has another config stored for its next boot than the one that it runs: a change now would discard one of the two`,
     {
       hint: 'A staged config takes effect when the node reboots. Then run this again.',
     },

@@ -73,7 +73,7 @@ testJudge(moveNode, args, [
     'the note is still there',
     seen(secure('cp-1', ...NEW, PEER, registered({ ...NOTED, bootId: '2' }), boot('2'))),
     'pending',
-    'the note of the move',
+    'the record of the move',
   ],
   ['all know it', seen(secure('cp-1', ...NEW, PEER, registered({ internalIps: [TO] }))), 'done', `runs at ${TO}`],
   ['away', seen(away('cp-1')), 'pending', 'to answer'],

@@ -175,7 +175,7 @@ function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | u
       `etcd to know ${node} at ${to}`,
       'Where the config names `advertisedSubnets` for etcd, the new address must be in one of them.',
     );
-  return registered.formerPlace === undefined ? undefined : due(`the note of the move to be taken off ${node}`);
+  return registered.formerPlace === undefined ? undefined : due(`the record of the move to be removed from ${node}`);
 }
 
 async function run(step: MoveStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {

@@ -136,7 +136,7 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
-  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows how far it is.');
+  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows the progress.');
   if (valueOf(node.facts.identity)?.hostname !== name)
     return hasRebooted(node, before)
       ? pending(`${name} to take its new name`, 'It has rebooted. `ichor plan` shows which config it runs.')
@@ -175,7 +175,7 @@ async function takeOver(
     await inheritNode(objects, from, name, { signal });
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'world-moved')
-      return { kind: 'retry', why: `others to leave the Node ${name} alone for a moment` };
+      return { kind: 'retry', why: `concurrent writes to the Node ${name} to end` };
     throw reason;
   }
   expireNodes?.();

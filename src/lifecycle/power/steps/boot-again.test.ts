@@ -51,7 +51,7 @@ testJudge(restartNode, WELL, [
 ]);
 
 testJudge(restartNode, { bootId: '1', wasVoter: false, wasReady: false }, [
-  ['it was ill before, and is so again', seen(secure('cp-1', RUNNING, NOT_READY, boot('2'))), 'done', 'another boot'],
+  ['it was ill before, and is so again', seen(secure('cp-1', RUNNING, NOT_READY, boot('2'))), 'done', 'has rebooted'],
 ]);
 
 testAdmit(restartNode, WELL, [

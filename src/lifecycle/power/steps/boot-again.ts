@@ -122,7 +122,7 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again${node !== undefined && 'why' in node.reached ? ` (${node.reached.why})` : ''}`,
-      `Its console shows how far it is. ${BOOT_MENU}`,
+      `Its console shows the progress. ${BOOT_MENU}`,
     );
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);

@@ -102,7 +102,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   // An unhealthy node only has to return to its previous state.
   const missing = wasVoter || wasReady ? awaitPlace(seen, place) : undefined;
   return missing === undefined
-    ? done('Talos answers from another boot')
+    ? done('Talos answers after the restart')
     : { ...missing, ...(missing.kind === 'pending' && { patienceMs: args.bootMs }) };
 }
 

@@ -63,6 +63,6 @@ export function awaitTalos(
     kind: 'pending',
     waitingFor: isOff ? `${node} to start (it is powered off)` : `Talos on ${node} to answer`,
     patienceMs: args.bootMs,
-    hint: `${where} shows how far it is, and \`ichor power status ${shellWord(node)}\` what its devices report. A slow machine needs a longer \`power.bootTimeout\`.${wake}`,
+    hint: `${where} shows the progress, and \`ichor power status ${shellWord(node)}\` what its devices report. A slow machine needs a longer \`power.bootTimeout\`.${wake}`,
   };
 }

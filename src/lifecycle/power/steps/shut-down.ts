@@ -53,7 +53,7 @@ export const shutDown = defineStep<ShutdownStep>({
 
 export function judgeSilence(step: NodeStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);
-  if (node === undefined) return pending(`${step.node} to be looked for`);
+  if (node === undefined) return pending(`${step.node} to be observed`);
   if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('its virtual machine is off');
   // A node that did not answer even before the call may only be hard to reach.
   if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to power off`);

@@ -96,7 +96,7 @@ async function secretsUnderOtherKeys(context: StepContext): Promise<number> {
   const node = await openNode(controlPlanes(context.cluster)[0]?.name ?? '', context);
   const verdict = node && (await verifySnapshot(node.session.etcdSnapshot(node.options), 'stream'));
   if (verdict?.kind !== 'whole')
-    throw new IchorError('unreachable', 'the snapshot that shows the keys of the Secrets broke off');
+    throw new IchorError('unreachable', 'the etcd snapshot for checking the encryption of the Secrets is incomplete');
   const { name } = changeOf(context, 'secrets-key').next;
   return verdict.contents.secretKeys.reduce((sum, key) => sum + (key.name === name ? 0 : key.count), 0);
 }

@@ -138,7 +138,7 @@ function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
   if (node?.reached.kind === 'maintenance')
     return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);
   if (node?.reached.kind !== 'secure')
-    return pending(`${step.node} to answer again`, 'Its console in Proxmox shows how far it is.');
+    return pending(`${step.node} to answer again`, 'Its console in Proxmox shows the progress.');
   return (step.args.isServing ? awaitHealthyPlace(step, node) : undefined) ?? inEffect(step);
 }
 

@@ -48,7 +48,7 @@ export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: reado
       if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be made`);
       return failed(
         `${volume.id} on ${step.node} waits behind ${ahead.id}, which failed: ${ahead.error}`,
-        'Talos makes volumes one after another, each when the one before it is ready.',
+        'Talos creates volumes in order, so a failed volume blocks the later ones.',
       );
     }
     case 'missing':
@@ -82,7 +82,7 @@ function remedyOf(error: string): string | undefined {
   if (error.includes('no disks matched selector'))
     return 'Its selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
   if (error.includes('not enough space') || error.includes('wrong format'))
-    return 'A disk must have GPT or nothing on it, and as much free space in one piece as minSize. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
+    return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
   if (error.includes('type mismatch') || error.includes('no encryption config'))
     return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is recreated.';
   return undefined;
