@@ -30,7 +30,7 @@ function isBroken(page: string, link: string): boolean {
 }
 
 test('every relative link leads to a file, and to a heading in it', () => {
-  const broken = ['README.md', 'CHANGELOG.md', ...DOCS].flatMap((page) =>
+  const broken = ['README.md', 'CHANGELOG.md', 'test/requirements.md', ...DOCS].flatMap((page) =>
     [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
       .filter(([, link = '']) => isBroken(page, link))
       .map(([, link]) => `${page}: ${link}`),

@@ -32,9 +32,9 @@ it('refuses a requirement without a text, or of an unknown kind', () => {
   expect(() => readRequirements('{"S0-2":{"kind":"R","text":"Two."}}')).toThrow('S0-2');
 });
 
-it('every requirement has a test by a command, or else its reason in docs/limits.md', () => {
+it('every requirement has a test by a command, or else its reason in test/requirements.md', () => {
   const { rows, unknown } = surveyRequirements();
-  const listed = readFileSync(new URL('../docs/limits.md', import.meta.url), 'utf8').match(/\b[SF][0-4]-\d+\b/g) ?? [];
+  const listed = readFileSync(new URL('../test/requirements.md', import.meta.url), 'utf8').match(/\b[SF][0-4]-\d+\b/g) ?? [];
 
   expect(unknown).toEqual([]);
   expect(listed.toSorted()).toEqual(rows.flatMap(({ id, isProven }) => (isProven ? [] : id)).toSorted());

@@ -1,6 +1,7 @@
 /**
  * `npm run requirements`: lists which requirements of the operators (test/requirements.json) are proven. A comment above a test names the
  * ids that it proves. A requirement is proven when a test runs a command for it. Those that only a test of the library shows are counted apart.
+ * test/requirements.md gives the reason for each requirement that is not proven.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -19,7 +19,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'What runs it', default: 'kubernetes' },
       image: {
         kind: 'parsed',
-        parse: matching(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.2.0'),
+        parse: matching(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.3.0'),
         brief: 'Your build of the Containerfile; required for Kubernetes',
         optional: true,
         placeholder: 'IMAGE',
