@@ -1,5 +1,5 @@
 /** The part of a feature that runs in the cluster, for `install`. */
-import type { FeatureAddon, FeatureChart, FeatureProof, InstallWants } from '../catalog/features/addon.ts';
+import type { FeatureAddon, FeatureChart, FeatureProof, AddonInstallOptions } from '../catalog/features/addon.ts';
 import type { FeatureDocument } from '../catalog/features/feature.ts';
 import type { Proof } from '../kubernetes/addons/proof.ts';
 import { testPod } from '../kubernetes/addons/test-pod.ts';
@@ -27,7 +27,7 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
     objects: [...(isPrivileged ? [privilegedNamespace(namespace)] : []), ...objects.flatMap(manifestOf)],
     ...(secrets.length === 0
       ? {}
-      : { secrets: secrets.map((secret) => ({ ...secret, namespace, file, ...NOTHING_MADE })) }),
+      : { secrets: secrets.map((secret) => ({ ...secret, namespace, file, ...EMPTY_SECRET_FIELDS })) }),
     ...(needsNoNetwork ? { needsNoNetwork } : {}),
     proof: proofOf(name, proof, { image, nodes: addon.nodes ?? uses.map(({ node }) => node.name) }),
   };
@@ -47,9 +47,9 @@ export function atRunningVersion(feature: InstalledFeature, running: readonly Ru
   return { ...feature, wants: install, addon: pinned ?? addon };
 }
 
-const NOTHING_MADE = { labels: {}, text: {}, references: {}, passwords: [] } as const;
+const EMPTY_SECRET_FIELDS = { labels: {}, text: {}, references: {}, passwords: [] } as const;
 
-function sourceOf(name: string, addon: FeatureAddon, wants: InstallWants): ChartSource | FileSource {
+function sourceOf(name: string, addon: FeatureAddon, wants: AddonInstallOptions): ChartSource | FileSource {
   const { namespace, movedFrom, changes = [] } = addon;
   const chart = chartOf(name, addon.chart, wants);
   if (chart !== undefined) return { kind: 'chart', namespace, ...chart };
@@ -66,7 +66,7 @@ function sourceOf(name: string, addon: FeatureAddon, wants: InstallWants): Chart
 function chartOf(
   name: string,
   chart: FeatureChart | undefined,
-  wants: InstallWants,
+  wants: AddonInstallOptions,
 ): Omit<ChartSource, 'kind' | 'namespace'> | undefined {
   const place = wants.chart ?? chart?.name;
   if (place === undefined || wants.manifests !== undefined) return undefined;
@@ -115,13 +115,13 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: Places): R
     rounds: [
       ...(storageClass === undefined ? [] : [() => names.map((_, index) => claim(claimOf(index), storageClass))]),
       ...scripts.map((script, step) => (earlier: readonly LiveObject[]): readonly Manifest[] => {
-        const said = wordsOf(earlier);
+        const said = terminationMessages(earlier);
         return names.map((node, index) =>
           testPod({
             name: `ichor-test-${name}-${index}-${step}`,
             image,
             script,
-            ...partsOf(proof, storageClass === undefined ? undefined : claimOf(index), said),
+            ...testPodOverrides(proof, storageClass === undefined ? undefined : claimOf(index), said),
             node: nodeAfter(node, step, moves, names),
           }),
         );
@@ -132,7 +132,7 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: Places): R
 }
 
 /** The messages that the pods wrote to /dev/termination-log. */
-function wordsOf(pods: readonly LiveObject[]): readonly string[] {
+function terminationMessages(pods: readonly LiveObject[]): readonly string[] {
   return pods.flatMap((pod) =>
     listOf(map(pod, 'status')['containerStatuses']).flatMap(
       (container) => text(map(map(container, 'state'), 'terminated'), 'message')?.trim() || [],
@@ -140,7 +140,7 @@ function wordsOf(pods: readonly LiveObject[]): readonly string[] {
   );
 }
 
-function partsOf(
+function testPodOverrides(
   { spec = {}, container = {} }: Extract<FeatureProof, { readonly scripts: unknown }>,
   claimName: string | undefined,
   said: readonly string[],

@@ -8,7 +8,7 @@ import { objectKey, referenceOf } from '../kubernetes/addons/manifests.ts';
 import { baselineOf } from '../kubernetes/addons/stale-pods.ts';
 import type { Manifest } from '../kubernetes/port.ts';
 import { RECORD_FIELDS } from '../kubernetes/records.ts';
-import { isLocalChart, type ChartOrder, type ChartPreview } from './helm/commands.ts';
+import { isLocalChart, type ChartRequest, type ChartPreview } from './helm/commands.ts';
 import { removeRecords, storageOf } from './helm/records.ts';
 import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun } from './helm/release.ts';
 import { findReleased, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
@@ -19,7 +19,7 @@ import { chartOrder, isOtherVersion, releaseChanges, wantedVersion } from './rel
 import { secretManifest, secretToApply } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
 
-export interface InstallOrder {
+export interface InstallOptions {
   readonly recipeDigest: string;
   /** Other people's edits may be undone. */
   readonly overwrites: boolean;
@@ -29,7 +29,7 @@ export interface InstallOrder {
   readonly onlyRepairs: boolean;
 }
 
-export interface Installation extends HelmRun, InstallOrder {
+export interface Installation extends HelmRun, InstallOptions {
   readonly recipe: Recipe;
   readonly addon: LiveAddon;
   readonly sources: AddonSources;
@@ -100,7 +100,7 @@ async function coreOf(run: Installation): Promise<Core> {
   return { objects, installRelease: () => removeRecords(session.objects, storageOf(release), signal) };
 }
 
-function needsHelm(order: ChartOrder, run: Installation): boolean {
+function needsHelm(order: ChartRequest, run: Installation): boolean {
   const { recipe, addon } = run;
   if (addon.release === undefined || addon.otherOwner !== undefined) return true;
   if (run.onlyRepairs) return false;
@@ -112,11 +112,11 @@ function needsHelm(order: ChartOrder, run: Installation): boolean {
 }
 
 /** A mirror of the same chart has the same digest. */
-function orderDigest({ chart, version, values }: ChartOrder, { recipe, digest }: Installation): string {
+function orderDigest({ chart, version, values }: ChartRequest, { recipe, digest }: Installation): string {
   return digest(JSON.stringify([chart.split('/').at(-1), version, values, recipe.contents]));
 }
 
-async function upgraded(order: ChartOrder, run: Installation): Promise<Core> {
+async function upgraded(order: ChartRequest, run: Installation): Promise<Core> {
   const { recipe, addon, adopts } = run;
   const preview = await run.render();
   for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))

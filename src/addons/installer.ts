@@ -16,7 +16,7 @@ import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './h
 import { createPodHelm, removeHelmPod, type ReadNodeFile } from './helm/pod.ts';
 import type { Helm } from './helm/port.ts';
 import { uninstallRelease, type HelmRun } from './helm/release.ts';
-import { install, type InstallOrder } from './install.ts';
+import { install, type InstallOptions } from './install.ts';
 import { findReleased, isOwnObject, readLiveAddon, type LiveAddon } from './live-addon.ts';
 import { readersOf, staleReaders } from './observe.ts';
 import { immutableChanges } from './obstacles.ts';
@@ -86,7 +86,7 @@ export class AddonInstaller {
     return (await handOver(call.session.objects, recipe.name, call.signal, (live) => isOwnObject(addon, live))).length;
   }
 
-  async install(recipe: Recipe, order: InstallOrder, call: AddonCall): Promise<AddonOutcome> {
+  async install(recipe: Recipe, order: InstallOptions, call: AddonCall): Promise<AddonOutcome> {
     const run = await this.#begin(call);
     const addon = await this.#read(recipe.name, recipe, call);
     const render = (): Promise<ChartPreview> => this.#render(recipe, addon, run);

@@ -8,8 +8,8 @@ import { productOf, workloadVersion } from '../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../kubernetes/addons/owner.ts';
 import { readHelmHistory, runningRevision, type HelmRelease } from '../kubernetes/helm-releases.ts';
 import { map, text } from '../kubernetes/objects.ts';
-import type { LiveObject, Manifest, ObjectPlace, ObjectServer } from '../kubernetes/port.ts';
-import { isIchorsRevision, isImitated, releaseOutline, storageOf } from './helm/records.ts';
+import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
+import { isIchorsRevision, isLegacyRecord, releaseOutline, storageOf } from './helm/records.ts';
 import { hasUnversionedManifests, type Recipe } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
@@ -106,7 +106,7 @@ function isMainWorkload({ name, product, source }: Recipe, workload: LiveObject)
   );
 }
 
-function releasePlaces(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly ObjectPlace[] {
+function releasePlaces(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly NamespacedName[] {
   const marked = main && markedRelease(main);
   const fluxNamespace = main?.metadata.labels?.['helm.toolkit.fluxcd.io/namespace'];
   return [
@@ -118,7 +118,7 @@ function releasePlaces(inventory?: Inventory, recipe?: Recipe, main?: LiveObject
 
 async function findHistory(
   server: ObjectServer,
-  places: readonly ObjectPlace[],
+  places: readonly NamespacedName[],
   signal: AbortSignal,
 ): Promise<readonly HelmRelease[]> {
   for (const place of places) {
@@ -166,7 +166,7 @@ function runningVersion(
 ): string | undefined {
   const recorded = inventory?.title.split(' ')[1];
   if (otherOwner === undefined)
-    return release === undefined || isImitated(release) ? (recorded ?? release?.version) : release.version;
+    return release === undefined || isLegacyRecord(release) ? (recorded ?? release?.version) : release.version;
   const usesHelm =
     otherOwner.kind === 'helm' ||
     (otherOwner.kind === 'flux' &&

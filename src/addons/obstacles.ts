@@ -5,7 +5,7 @@ import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/
 import { objectKey, objectText } from '../kubernetes/addons/manifests.ts';
 import type { ImmutableChange } from '../kubernetes/addons/observe.ts';
 import { FIELD_MANAGER, ownerOf, ownerText } from '../kubernetes/addons/owner.ts';
-import type { FieldConflict, ObjectPlace, ObjectServer } from '../kubernetes/port.ts';
+import type { FieldConflict, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
 import { isInRelease } from './helm/release.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 
@@ -65,7 +65,7 @@ export function refuseEdits(addon: LiveAddon, wanted: readonly AddonObject[]): v
 }
 
 /** A release cannot leave out one of its objects. A namespace is shared, and is never deleted with the release. */
-export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObject[], release: ObjectPlace): void {
+export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObject[], release: NamespacedName): void {
   for (const { live, reference } of wanted) {
     if (!live || live.kind === 'Namespace' || isOwnObject(addon, live) || isInRelease(live, release)) continue;
     throw new IchorError(

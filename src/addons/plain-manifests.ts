@@ -26,7 +26,7 @@ export async function readPlainManifests(
   );
   const objects = texts.flat().map((object) => changed(object, changes));
   const own = movedFrom === undefined ? objects : objects.map((object) => moved(object, movedFrom, namespace));
-  return placed(own, namespace, session.objects, signal);
+  return withNamespaces(own, namespace, session.objects, signal);
 }
 
 /** Changes the namespace as kustomize does: on the Namespace itself, its objects, and the subjects of bindings. */
@@ -57,7 +57,7 @@ function metadataOf({ metadata }: Manifest, change: Manifest): Manifest['metadat
 }
 
 /** Gives namespaced objects a default namespace, and strips the namespace from cluster-scoped ones. */
-async function placed(
+async function withNamespaces(
   objects: readonly Manifest[],
   namespace: string,
   server: ObjectServer,

@@ -6,7 +6,7 @@ import { calicoRecipe } from './calico.ts';
 import { ciliumRecipe } from './cilium.ts';
 import { installedFeatures } from '../spec/node-features.ts';
 import { atRunningVersion, featureRecipe } from './feature-recipe.ts';
-import type { HeldChart } from './git/held-chart.ts';
+import type { GitChart } from './git/held-chart.ts';
 import { fluxRecipe } from './flux.ts';
 import { podNetworkProof } from '../kubernetes/addons/pod-network-proof.ts';
 import { podImages } from './pod-images.ts';
@@ -73,7 +73,7 @@ function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
 }
 
 /** The add-on as declared in the GitOps repository, without Ichor's additions. */
-export function heldRecipe({ name, product, title }: Recipe, { version, source }: HeldChart): Recipe {
+export function heldRecipe({ name, product, title }: Recipe, { version, source }: GitChart): Recipe {
   return { name, product, title, ...(version === undefined ? {} : { version }), source, objects: [] };
 }
 

@@ -24,7 +24,9 @@ export function notReinstalled(
   const recipes = recipesOf(cluster);
   const returning = installations.filter(
     (one) =>
-      isOfTalos(one, cluster, manifests) || isSynced(one, cluster) || recipes.some((recipe) => isOfRecipe(one, recipe)),
+      isInstalledByTalos(one, cluster, manifests) ||
+      isSynced(one, cluster) ||
+      recipes.some((recipe) => isInstalledByRecipe(one, recipe)),
   );
   const names = new Set(returning.map(installationName));
   return [...new Set(installations.map(installationName))].filter((name) => !names.has(name)).toSorted();
@@ -43,7 +45,11 @@ export function manifestsInstall(manifests: readonly string[], product: string):
   return manifests.some((text) => new RegExp(`^https?://(?!.*crd).*${name}|\\bimage"?: *\\S*${name}`).test(text));
 }
 
-function isOfTalos({ object, owner }: Installation, { network }: Cluster, manifests: readonly string[]): boolean {
+function isInstalledByTalos(
+  { object, owner }: Installation,
+  { network }: Cluster,
+  manifests: readonly string[],
+): boolean {
   const { name, namespace } = object.metadata;
   const builtIn = [
     'coredns',
@@ -76,7 +82,7 @@ function repositoryKey(url: string): string {
     .replace(/(\.git)?\/*$/, '');
 }
 
-function isOfRecipe({ object, owner, sync }: Installation, { name, product, source }: Recipe): boolean {
+function isInstalledByRecipe({ object, owner, sync }: Installation, { name, product, source }: Recipe): boolean {
   if (owner.kind === 'ichor') return owner.addon === name;
   if (owner.kind === 'helm' && source.kind === 'chart' && owner.release === `${source.namespace}/${source.release}`)
     return true;

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isRecord, type Fields } from '../base/record.ts';
 import { tryParseVersion } from '../catalog/version.ts';
-import { isLocalChart, type ChartOrder } from './helm/commands.ts';
+import { isLocalChart, type ChartRequest } from './helm/commands.ts';
 import { isIchorsRevision } from './helm/records.ts';
 import type { LiveAddon } from './live-addon.ts';
 import { hasUnversionedManifests, type Recipe } from './recipe.ts';
@@ -21,7 +21,7 @@ export function isOtherVersion(one = '', other = ''): boolean {
 }
 
 /** Undefined for plain manifests. An adopted release of the same chart keeps its name. */
-export function chartOrder(recipe: Recipe, { release, version: running }: LiveAddon): ChartOrder | undefined {
+export function chartOrder(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
   if (recipe.source.kind !== 'chart') return undefined;
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;

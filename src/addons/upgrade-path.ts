@@ -48,7 +48,7 @@ export function skippedMinor(product: string, change: VersionChange): string | u
 }
 
 /** The rollback hint for a failed update. */
-export function wayBackText({ name, release }: RunningAddon, change: VersionChange | undefined): string {
+export function rollbackHint({ name, release }: RunningAddon, change: VersionChange | undefined): string {
   if (name === 'longhorn' && change !== undefined)
     return `Longhorn can return to ${change.from} only while no manager of ${change.to} has started: set \`version\` back and run \`ichor apply\`.`;
   const byFile =

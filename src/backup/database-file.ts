@@ -8,7 +8,7 @@ import { IchorError } from '../base/errors.ts';
 import type { Identities } from '../secrets/identities.ts';
 import { writeStreamed } from '../store/streamed-file.ts';
 import { DamagedBackup } from './chunks.ts';
-import { snapshotIn, type Layers } from './layers.ts';
+import { extractSnapshot, type Layers } from './layers.ts';
 import { parseBackupName } from './names.ts';
 import { createFolderPlace } from './places/folder.ts';
 import type { BackupPlace } from './places/port.ts';
@@ -18,7 +18,7 @@ export interface StoredDatabase {
   /** The path as the user wrote it. */
   readonly path: string;
   /** Verifies the whole file. The result is cached until the file changes. Undefined if the file does not exist. */
-  look(): Promise<DatabaseLook | undefined>;
+  look(): Promise<DatabaseInspection | undefined>;
   /** The database alone, decrypted. */
   read(): AsyncIterable<Uint8Array>;
 }
@@ -28,7 +28,7 @@ export interface DatabaseFile extends StoredDatabase {
   save(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-export type DatabaseLook = SnapshotVerdict & FileFacts;
+export type DatabaseInspection = SnapshotVerdict & FileFacts;
 export type WholeDatabase = WholeSnapshot & FileFacts;
 
 interface FileFacts extends Partial<Layers> {
@@ -55,14 +55,14 @@ export interface Reading extends Pick<DatabaseKeys, 'identities'> {
 
 export function openStoredDatabase(place: BackupPlace, name: string, reading: Reading): StoredDatabase {
   const { path = place.locate(name), identities, signal } = reading;
-  let known: { readonly version: string; readonly look: DatabaseLook } | undefined;
+  let known: { readonly version: string; readonly look: DatabaseInspection } | undefined;
   async function* read(onEnd: (layers: Layers) => void = () => {}): AsyncGenerator<Uint8Array> {
-    for await (const chunk of snapshotIn(place.read(name), { location: path, identities, onEnd })) {
+    for await (const chunk of extractSnapshot(place.read(name), { location: path, identities, onEnd })) {
       signal?.throwIfAborted();
       yield chunk;
     }
   }
-  const verify = async (modifiedAt: number): Promise<DatabaseLook> => {
+  const verify = async (modifiedAt: number): Promise<DatabaseInspection> => {
     let layers: Layers | undefined;
     const chunks = read((found) => (layers = found));
     const verdict = await verifySnapshot(chunks, 'file', reading).catch((reason: unknown): SnapshotVerdict => {

@@ -25,7 +25,10 @@ const ZSTD_MAGIC = '28b52ffd';
 const ZSTD_PIECE_BYTES = 1024;
 
 /** Yields the snapshot's bytes. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` if decryption fails. */
-export async function* snapshotIn(stored: AsyncIterable<Uint8Array>, opening: Opening): AsyncGenerator<Uint8Array> {
+export async function* extractSnapshot(
+  stored: AsyncIterable<Uint8Array>,
+  opening: Opening,
+): AsyncGenerator<Uint8Array> {
   const { location, identities, onEnd } = opening;
   let layer = await peek(stored, HEAD_BYTES);
   const isEncrypted = isAgeFile(layer.head);

@@ -30,7 +30,7 @@ const DECRYPT: Readonly<Record<string, Decrypt>> = {
 };
 
 /** An API server tries only the keys of that provider and name. */
-export function fitOfKeys({ provider, name, sample }: UsedKey, keys: readonly DecryptionKey[]): KeyFit {
+export function tryDecryptionKeys({ provider, name, sample }: UsedKey, keys: readonly DecryptionKey[]): KeyFit {
   const named = keys.filter((key) => key.provider === provider && key.name === name);
   const decrypt = Object.hasOwn(DECRYPT, provider) ? DECRYPT[provider] : undefined;
   if (named.length === 0) return 'missing';

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 import { hasMagic, META_BYTES, PAGE_SIZES, parseMeta, type Meta } from './bbolt-pages.ts';
-import { gathered } from './chunks.ts';
+import { coalesceChunks } from './chunks.ts';
 import { ContentsReader, type SnapshotContents } from './contents.ts';
 import { PageIndex } from './page-index.ts';
 import { checkTree } from './page-tree.ts';
@@ -60,7 +60,7 @@ export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     const verifier = new Verifier(false);
-    for await (const chunk of gathered(this.#chunks)) {
+    for await (const chunk of coalesceChunks(this.#chunks)) {
       verifier.add(chunk);
       yield chunk;
     }

@@ -29,17 +29,17 @@ export async function tryFileLock(
   owner: LockOwner,
   isGone: (owner: LockOwner, isReused: boolean, isOfLinux: boolean) => boolean,
 ): Promise<FileLock> {
-  const marked = markOf(owner.pid);
+  const marked = processIdentity(owner.pid);
   const own: Entry = { v: 1, ...owner, id: randomUUID(), ...(marked !== undefined && { process: marked }) };
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (await create(path, own)) return { kind: 'held', release: () => release(path, own) };
     const present = await readEntry(path);
     if (present === undefined) continue;
     const { v: _v, id: _id, process: mark, ...other } = present;
-    const now = markOf(other.pid);
+    const now = processIdentity(other.pid);
     if (!isGone(other, mark !== undefined && now !== undefined && mark !== now, mark !== undefined))
       return { kind: 'taken', owner: other };
-    await setAside(path, present);
+    await removeStaleLock(path, present);
   }
   throw new IchorError('refused', `the lock ${path} keeps changing its owner`, {
     hint: 'Are several runs being started at once? Try again.',
@@ -61,12 +61,12 @@ interface Entry extends LockOwner {
   readonly v?: 1;
   /** Distinguishes two attempts by the same process. Absent in locks of earlier versions. */
   readonly id?: string;
-  /** The result of `markOf`. Absent in locks of earlier versions, and on systems other than Linux. */
+  /** The result of `processIdentity`. Absent in locks of earlier versions, and on systems other than Linux. */
   readonly process?: string;
 }
 
 /** Identifies a process despite pid reuse, by boot id and start time (proc(5)). Linux only. */
-function markOf(pid: number): string | undefined {
+function processIdentity(pid: number): string | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -115,7 +115,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
  * Removes a dead owner's lock. The file is renamed first, so that only one of two competing processes removes it, and a lock that was taken
  * meanwhile can be put back.
  */
-async function setAside(path: string, dead: Entry): Promise<void> {
+async function removeStaleLock(path: string, dead: Entry): Promise<void> {
   const aside = `${path}.dead.${randomUUID()}`;
   try {
     await rename(path, aside);

@@ -5,7 +5,7 @@ import { messageOf } from './errors.ts';
  * True for a common file system error, such as a missing file or denied access. `path` is not required, since the error from reading a folder
  * has none.
  */
-export function isFileTrouble(reason: unknown): reason is Error & { readonly code: string } {
+export function isFileError(reason: unknown): reason is Error & { readonly code: string } {
   return (
     reason instanceof Error &&
     'syscall' in reason &&
@@ -16,8 +16,8 @@ export function isFileTrouble(reason: unknown): reason is Error & { readonly cod
 }
 
 /** The reason to print after a path: `there is no such file or folder`. */
-export function whyFile(reason: unknown): string {
-  return isFileTrouble(reason) ? (FILE_TROUBLES[reason.code] ?? reason.message) : messageOf(reason);
+export function describeFileError(reason: unknown): string {
+  return isFileError(reason) ? (FILE_TROUBLES[reason.code] ?? reason.message) : messageOf(reason);
 }
 
 const FILE_TROUBLES: Readonly<Record<string, string>> = {

@@ -19,7 +19,7 @@ export function refuseNewerFormat(stored: unknown, name: string, newest: number)
 }
 
 /** A catch handler that ignores every error except `NewerFormatError`. */
-export function unlessNewer(reason: unknown): undefined {
+export function rethrowIfNewerFormat(reason: unknown): undefined {
   if (reason instanceof NewerFormatError) throw reason;
   return undefined;
 }

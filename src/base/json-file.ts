@@ -2,7 +2,7 @@
 import { IchorError, type SourcePosition } from './errors.ts';
 
 /** The nesting limit. Real files stay far below it; deeper values could overflow the stack of recursive code. */
-const DEEPEST = 200;
+const MAX_DEPTH = 200;
 
 export function parseJsonFile(text: string, file: string, hint: string): unknown {
   const mistake = firstMistake(text);
@@ -33,12 +33,12 @@ function firstMistake(text: string): Mistake | undefined {
     const [whole, word = ''] = match;
     const offset = at + whole.length - word.length;
     if (word === '') return expected === 'end' ? undefined : { offset, what: 'it ends too early' };
-    const next = after(expected, word, open);
+    const next = nextState(expected, word, open);
     if (next === undefined)
       return text[previous] === ',' && /[\]}]/.test(word)
         ? { offset: previous, what: 'a comma too many' }
         : { offset, what: `expected ${NAMES[expected]}` };
-    if (open.length > DEEPEST) return { offset, what: `it is nested more than ${DEEPEST} deep` };
+    if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} deep` };
     at = word === '"' ? endOfText(text, offset) : offset + word.length;
     if (at < 0) return { offset, what: 'this text is not closed, or has a line break or a wrong escape in it' };
     [expected, previous] = [next, offset];
@@ -56,7 +56,7 @@ const NAMES: Readonly<Record<Expected, string>> = {
 };
 
 /** The parser state after a token; undefined if the token is not allowed here. `open` is the stack of expected closing brackets. */
-function after(expected: Expected, word: string, open: string[]): Expected | undefined {
+function nextState(expected: Expected, word: string, open: string[]): Expected | undefined {
   const done = (): Expected => (open.length === 0 ? 'end' : 'comma');
   if (word === open.at(-1) && (expected === 'comma' || expected.startsWith('first'))) {
     open.pop();

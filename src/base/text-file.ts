@@ -35,11 +35,15 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
     const stats = fstatSync(handle);
     if (stats.isDirectory()) throw notText(named, 'is a folder', 'Name a file in it.');
     if (stats.size > maxBytes)
-      throw notText(named, `is ${Math.round(stats.size / 1e6)} MB large`, `At most ${limit} are read. ${IS_IT}`);
+      throw notText(
+        named,
+        `is ${Math.round(stats.size / 1e6)} MB large`,
+        `At most ${limit} are read. ${WRONG_FILE_HINT}`,
+      );
     const bytes = readToEnd(handle, named, stats.isFIFO(), maxBytes);
     if (bytes !== undefined) return bytes;
     const what = stats.isCharacterDevice() ? 'is a device without an end' : `is larger than ${limit}`;
-    throw notText(named, what, IS_IT);
+    throw notText(named, what, WRONG_FILE_HINT);
   } finally {
     closeSync(handle);
   }
@@ -56,13 +60,13 @@ export async function readTextStream(
   for await (const chunk of stream) {
     total += chunk.length;
     if (total > maxBytes)
-      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the most that is read`, IS_IT);
+      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the most that is read`, WRONG_FILE_HINT);
     chunks.push(chunk);
   }
   return decodeText(Buffer.concat(chunks), named);
 }
 
-const IS_IT = 'Is that the file you mean?';
+const WRONG_FILE_HINT = 'Is that the file you mean?';
 
 /** Undefined if the input exceeds `maxBytes`. */
 function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: number): Uint8Array | undefined {
@@ -113,11 +117,11 @@ export function decodeText(bytes: Uint8Array, named: string): string {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
     if (encoding !== 'utf-8') throw notText(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
-    if (bytes.includes(0)) throw notText(named, 'is a binary file', IS_IT);
+    if (bytes.includes(0)) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
     const hint = `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`;
     throw notText(named, `is not UTF-8 text: line ${lineOfBadByte(bytes)} has a letter of a legacy code page`, hint);
   }
-  if (text.includes('\0')) throw notText(named, 'is a binary file', IS_IT);
+  if (text.includes('\0')) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 

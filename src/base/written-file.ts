@@ -8,7 +8,7 @@ import { chmod, chown, link, lstat, open, realpath, rename, rm, stat } from 'nod
 import type { Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { IchorError } from './errors.ts';
-import { whyFile } from './file-trouble.ts';
+import { describeFileError } from './file-trouble.ts';
 
 /**
  * Replaces the file, or the target of a symbolic link. Without `mode`, an existing file keeps its permissions and a new one gets the default.
@@ -54,7 +54,7 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
   try {
     mkdirSync(path, { recursive: true, ...(mode === undefined ? {} : { mode }) });
   } catch (cause) {
-    const why = whyFile(causeAbove(path, cause));
+    const why = describeFileError(causeAbove(path, cause));
     throw new IchorError('invalid-input', `the folder ${path} cannot be made: ${why}`, { hint, cause });
   }
 }
@@ -71,12 +71,16 @@ function causeAbove(path: string, cause: unknown): unknown {
   }
 }
 
-interface Rights {
+interface Permissions {
   readonly mode?: number | undefined;
   readonly present?: Stats | undefined;
 }
 
-async function writeBeside(path: string, content: string | Uint8Array, { mode, present }: Rights): Promise<string> {
+async function writeBeside(
+  path: string,
+  content: string | Uint8Array,
+  { mode, present }: Permissions,
+): Promise<string> {
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
   const exact = mode ?? (present === undefined ? undefined : present.mode & 0o777);
   try {
@@ -113,7 +117,7 @@ async function writeInto(path: string, content: string | Uint8Array): Promise<vo
 }
 
 function cannotWrite(path: string, cause: unknown): IchorError {
-  return new IchorError('invalid-input', `${path} cannot be written: ${whyFile(cause)}`, {
+  return new IchorError('invalid-input', `${path} cannot be written: ${describeFileError(cause)}`, {
     hint: hasCode(cause, 'ENOSPC')
       ? 'Free some disk space, or choose another path. Any existing file is unchanged.'
       : `Check that the folder ${dirname(path)} exists and can be written to.`,

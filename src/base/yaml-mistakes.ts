@@ -66,7 +66,7 @@ function invisibleIn(lines: readonly string[]): readonly Mistake[] {
     if (!INVISIBLE.test(line)) return [];
     const comment = /(?:^|\s)#/.exec(line)?.index ?? line.length;
     return [...line.matchAll(EACH_INVISIBLE)].flatMap(({ 0: character, index: at }): readonly Mistake[] => {
-      if (at >= comment || (isForeign(line[at - 1]) && isForeign(line[at + 1]))) return [];
+      if (at >= comment || (isNonAscii(line[at - 1]) && isNonAscii(line[at + 1]))) return [];
       const code = `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
       return [
         {
@@ -80,7 +80,7 @@ function invisibleIn(lines: readonly string[]): readonly Mistake[] {
   });
 }
 
-function isForeign(character: string | undefined): boolean {
+function isNonAscii(character: string | undefined): boolean {
   return character !== undefined && character > '\u007F';
 }
 

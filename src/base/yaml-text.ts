@@ -108,7 +108,7 @@ class Walk {
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, undefined);
     let size = 1;
     if (!isScalar(node)) {
-      if (level > YAML_LIMITS.levels) return this.#stop(tooDeep(placeOf(node)));
+      if (level > YAML_LIMITS.levels) return this.#stop(tooDeep(sourceRange(node)));
       if (isMap(node) && this.#isUnique) this.#findTwice(node);
       for (const item of node.items) {
         size += isPair(item)
@@ -121,7 +121,7 @@ class Walk {
   }
 
   #aliasSize(alias: Node & { readonly source: string }): number {
-    const at = placeOf(alias);
+    const at = sourceRange(alias);
     // The reader of the values reports an alias without an anchor.
     if (!this.#anchors.has(alias.source)) return 1;
     const size = this.#anchors.get(alias.source);
@@ -139,7 +139,7 @@ class Walk {
     for (const { key } of map.items) {
       if (!isScalar(key)) continue;
       if (seen.has(key.value))
-        this.errors.push(new YAMLParseError(placeOf(key), 'DUPLICATE_KEY', 'Map keys must be unique'));
+        this.errors.push(new YAMLParseError(sourceRange(key), 'DUPLICATE_KEY', 'Map keys must be unique'));
       seen.add(key.value);
     }
   }
@@ -151,7 +151,7 @@ class Walk {
   }
 }
 
-function placeOf(node: Node): [number, number] {
+function sourceRange(node: Node): [number, number] {
   const [start = 0, end = start] = node.range ?? [];
   return [start, end];
 }

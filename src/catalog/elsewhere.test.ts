@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { explainElsewhere, extensionsForPackages } from './elsewhere.ts';
+import { explainForeignTerm, extensionsForPackages } from './elsewhere.ts';
 
 // @proves S1-2
 test('a package is explained as the extension that has the same', () => {
-  expect(explainElsewhere('open-iscsi')?.text).toMatch(/on Talos it is the extension iscsi-tools\. .*read-only/);
-  expect(explainElsewhere('wireguard-tools')?.text).toContain('the kernel of Talos has it');
-  expect(explainElsewhere('apt')?.text).toContain('no package manager');
+  expect(explainForeignTerm('open-iscsi')?.text).toMatch(/on Talos it is the extension iscsi-tools\. .*read-only/);
+  expect(explainForeignTerm('wireguard-tools')?.text).toContain('the kernel of Talos has it');
+  expect(explainForeignTerm('apt')?.text).toContain('no package manager');
 });
 
 test('what Talos calls the same is left to its own explanation', () => {
-  expect(explainElsewhere('tailscale')).toBeUndefined();
-  expect(explainElsewhere('iscsi-tools')).toBeUndefined();
+  expect(explainForeignTerm('tailscale')).toBeUndefined();
+  expect(explainForeignTerm('iscsi-tools')).toBeUndefined();
 });
 
 test('only packages that have an extension become extensions, each once', () => {

@@ -4,7 +4,7 @@
  */
 import { findExtension } from './extensions/extensions.ts';
 
-export interface Elsewhere {
+export interface ForeignTerm {
   readonly text: string;
   readonly source: string;
 }
@@ -12,38 +12,38 @@ export interface Elsewhere {
 const ARCHITECTURE = 'https://docs.siderolabs.com/talos/latest/learn-more/architecture';
 const NOCLOUD = 'https://docs.siderolabs.com/talos/latest/platform-specific-installations/cloud-platforms/nocloud';
 
-const PACKAGES: Elsewhere = {
+const PACKAGES: ForeignTerm = {
   text: 'Talos’ root file system is read-only and there is no package manager: what a node lacks comes as a system extension with its image (`image: {extensions: […]}`, `hardware:` or `features:`; `ichor explain extensions` lists them) and changes by an upgrade alone. Everything else runs as a pod.',
   source: ARCHITECTURE,
 };
 
-const SHELL: Elsewhere = {
+const SHELL: ForeignTerm = {
   text: 'There is no shell on a Talos node, and nothing runs commands there: what a command would do is machine configuration (`patches:`), an extension with its service, or a privileged pod.',
   source: ARCHITECTURE,
 };
 
 /** The common claim that Talos ignores cloud-init holds for the metal image, but not for nocloud. */
-const CLOUD_INIT: Elsewhere = {
+const CLOUD_INIT: ForeignTerm = {
   text: 'Talos is no cloud-init system. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
   source: NOCLOUD,
 };
 
-const USERS: Elsewhere = {
+const USERS: ForeignTerm = {
   text: 'There are no users and no SSH on a Talos node: access is by client certificates, which `ichor talosconfig` makes.',
   source: ARCHITECTURE,
 };
 
-const QEMU_ARGUMENTS: Elsewhere = {
+const QEMU_ARGUMENTS: ForeignTerm = {
   text: 'Proxmox lets only root@pam with a password set a VM’s `args`, and no API token. Kernel arguments go into the image: `image: {kernelArgs: […]}`.',
   source: 'https://github.com/proxmox/qemu-server/blob/master/src/PVE/API2/Qemu.pm',
 };
 
 /** Explains an unsupported key under `proxmox`. */
-export function explainOnProxmox(word: string): Elsewhere | undefined {
+export function explainOnProxmox(word: string): ForeignTerm | undefined {
   return word === 'args' ? QEMU_ARGUMENTS : undefined;
 }
 
-const WORDS: Readonly<Record<string, Elsewhere>> = {
+const WORDS: Readonly<Record<string, ForeignTerm>> = {
   packages: PACKAGES,
   package: PACKAGES,
   apt: PACKAGES,
@@ -105,7 +105,7 @@ const PACKAGE_EXTENSIONS: Readonly<Record<string, string>> = {
 };
 
 /** Undefined for a word that belongs to no other system, or that Talos has as well. */
-export function explainElsewhere(word: string): Elsewhere | undefined {
+export function explainForeignTerm(word: string): ForeignTerm | undefined {
   const known = Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
   if (known !== undefined) return known;
   const extension = Object.hasOwn(PACKAGE_EXTENSIONS, word) ? PACKAGE_EXTENSIONS[word] : undefined;

@@ -62,7 +62,7 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
     const problem =
       dropped(argument, etcd) ??
       contradicting(argument, talos, etcd) ??
-      keptByTalos(argument, talos) ??
+      reservedByTalos(argument, talos) ??
       unknown(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
     const { why, hint = 'Take it out.', isCertain = true } = problem;
@@ -136,7 +136,7 @@ const TUNED_UNTIL_1_13 =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval)$/;
 const TUNED_FROM_1_14 = /^(feature-gates|tls-min-version|listen-client-http-urls)$/;
 
-function keptByTalos(argument: string, talos: string): Reason | undefined {
+function reservedByTalos(argument: string, talos: string): Reason | undefined {
   const why = 'Talos sets it itself, and refuses another value';
   if (KEPT.test(argument)) return { why };
   if (argument === 'watch-progress-notify-interval' && isAtLeastMinor(talos, '1.14'))

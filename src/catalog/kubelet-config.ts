@@ -63,7 +63,7 @@ const KEYS: readonly (readonly [Type, string])[] = [
 ];
 
 /** Keys with structured values. Only their names are checked. */
-const WITH_PARTS = `
+const STRUCTURED_KEYS = `
   authentication authorization crashLoopBackOff logging memorySwap registerWithTaints reservedMemory shutdownGracePeriodByPodPriority
   staticPodURLHeader tlsCurvePreferences tracing userNamespaces`;
 
@@ -76,7 +76,7 @@ const SINCE: Readonly<Record<string, string>> = {
 
 const TYPES = new Map<string, Type | undefined>([
   ...KEYS.flatMap(([type, keys]) => wordsOf(keys).map((key) => [key, type] as const)),
-  ...wordsOf(WITH_PARTS).map((key) => [key, undefined] as const),
+  ...wordsOf(STRUCTURED_KEYS).map((key) => [key, undefined] as const),
 ]);
 
 /** Explains why this key or value keeps the kubelet from starting. Undefined if no problem is known. */

@@ -3,14 +3,14 @@
  * `control_plane_static_pod.go` and `kubelet_spec.go`), or removed from Kubernetes (its CHANGELOG files).
  */
 import { ARGUMENTS_READ_AT, KNOWN_ARGUMENTS } from './kubernetes-known-arguments.ts';
-import { nearest, oneSlipAway } from './nearest.ts';
+import { nearest, oneTypoAway } from './nearest.ts';
 import { isAtLeastMinor, minorOf } from './version.ts';
 
 export type KubernetesComponent = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler';
 
 const SERVING = ['tls-cert-file', 'tls-private-key-file'];
 
-const KEPT_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>> = {
+const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>> = {
   kubelet: [
     'bootstrap-kubeconfig',
     'kubeconfig',
@@ -125,7 +125,8 @@ export function argumentProblem(
 ): ArgumentProblem | undefined {
   const certain = (why: string): ArgumentProblem => ({ why, isCertain: true });
   if (argument.startsWith('-')) return certain('write the name without dashes: Talos adds them');
-  if (KEPT_BY_TALOS[component].includes(argument)) return certain('Talos sets it itself, and refuses another value');
+  if (RESERVED_BY_TALOS[component].includes(argument))
+    return certain('Talos sets it itself, and refuses another value');
   const gone = Object.entries(REMOVED_ARGUMENTS[component]).find(([, names]) => names.includes(argument));
   if (gone !== undefined)
     return isAtLeastMinor(kubernetes, gone[0])
@@ -142,7 +143,7 @@ function unknownArgument(
   const known = KNOWN_ARGUMENTS[component];
   if (known.has(argument)) return undefined;
   const isRead = minorOf(kubernetes) === ARGUMENTS_READ_AT || !isAtLeastMinor(kubernetes, ARGUMENTS_READ_AT);
-  const close = isRead ? nearest(argument, known) : oneSlipAway(argument, known);
+  const close = isRead ? nearest(argument, known) : oneTypoAway(argument, known);
   if (!isRead && close === undefined) return undefined;
   return { why: `it has no such argument${close === undefined ? '' : `; it has \`${close}\``}`, isCertain: isRead };
 }

@@ -27,7 +27,7 @@ export function nearestSeveral(word: string, candidates: Iterable<string>, limit
 }
 
 /** Finds a candidate exactly one typo away. Use it when the candidate list is incomplete, so that mere similarity proves nothing. */
-export function oneSlipAway(word: string, candidates: Iterable<string>): string | undefined {
+export function oneTypoAway(word: string, candidates: Iterable<string>): string | undefined {
   return word.length < 5 ? undefined : [...candidates].find((candidate) => editDistance(word, candidate) === 1);
 }
 

@@ -15,7 +15,7 @@ import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
 
 /** Runs a command line, given the arguments after `ichor`. */
-export async function runWords(typed: readonly string[], context: IchorContext): Promise<void> {
+export async function runCommandLine(typed: readonly string[], context: IchorContext): Promise<void> {
   const words = withNodeFirst(typed);
   await run(await applicationFor(words, context), words, { ...context, words });
 }
@@ -32,7 +32,7 @@ export async function applicationFor(
   const routes: Record<string, Target> = Object.fromEntries(
     Object.entries(BRIEFS).map(([name, brief]) => [name, nameOnly(brief)]),
   );
-  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = fitted(await COMMANDS[wanted](), wanted);
+  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = withFormattedHelp(await COMMANDS[wanted](), wanted);
   const root: RouteMap<IchorContext> = buildRouteMap({
     routes,
     docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
@@ -58,7 +58,7 @@ function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly stri
 }
 
 /** Wraps a command or group so that its help has examples and fits the terminal. */
-function fitted(target: Target, name: string): Target {
+function withFormattedHelp(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp(args)))}${renderExamples(name, args.ansiColor)}`;
   if (!('getRoutingTargetForInput' in target)) return { ...takingAddresses(target, name), formatHelp };
@@ -67,7 +67,7 @@ function fitted(target: Target, name: string): Target {
     formatHelp,
     getRoutingTargetForInput(input) {
       const found = target.getRoutingTargetForInput(input);
-      return found && fitted(found, `${name} ${input}`);
+      return found && withFormattedHelp(found, `${name} ${input}`);
     },
   };
 }

@@ -2,7 +2,7 @@
 import { ArgumentScannerError, formatMessageForArgumentScannerError } from '@stricli/core';
 import { messageOf } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { whatReplacesFlag } from './other-verbs.ts';
+import { equivalentFlagHint } from './other-verbs.ts';
 
 export function renderArgumentError(
   reason: unknown,
@@ -31,7 +31,7 @@ export function renderArgumentError(
       `--${externalFlagName}: expected ${values.join(' or ')}, got ${JSON.stringify(input)}`,
     FlagNotFoundError: ({ input, corrections }) => {
       if (corrections.length > 0) hint = `Did you mean ${corrections.map((name) => `--${name}`).join(' or ')}?`;
-      hint = whatReplacesFlag(command, input) ?? hint;
+      hint = equivalentFlagHint(command, input) ?? hint;
       return `there is no flag --${input} here`;
     },
     AliasNotFoundError: ({ input }) => `there is no flag -${input} here`,

@@ -6,7 +6,7 @@ import type { Cluster } from '../spec/model.ts';
 import type { IchorContext } from './context.ts';
 import { Exit } from './failure.ts';
 import type { FileFlags } from './flags.ts';
-import { say, talkColours } from './output.ts';
+import { say, stderrColours } from './output.ts';
 import { abridgeFindings, countFindings } from './terminal/findings.ts';
 
 import { readTextFileIfThere } from '../base/text-file.ts';
@@ -52,7 +52,7 @@ export async function requireClusterAndWarn(
 ): Promise<Cluster> {
   const { cluster, findings } = await read();
   const shown = findings.filter((finding) => finding.severity !== 'notice');
-  tell(context, shown, cluster === undefined || hasErrors(findings));
+  reportFindings(context, shown, cluster === undefined || hasErrors(findings));
   if (cluster === undefined || hasErrors(findings)) {
     const advice = cluster === undefined || otherWay === '' ? '' : `. ${otherWay}`;
     const message = `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}${advice}`;
@@ -70,14 +70,14 @@ export function holdingWarnings(
   return flags.verbose || flags.output !== 'text' ? context : { heldWarnings: [], ...context };
 }
 
-function tell(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
+function reportFindings(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
   const { heldWarnings } = context;
   if (heldWarnings !== undefined && !isBroken) {
     const keyOf = ({ rule, message }: Finding): string => `${rule} ${message}`;
     // An operation may check the configs twice.
     const known = new Set(heldWarnings.map(keyOf));
     heldWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
-  } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, talkColours(context)));
+  } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, stderrColours(context)));
 }
 
 /** Accepts the cluster file either as an argument or with --file. */
@@ -102,10 +102,10 @@ export function refuseBroken(
   otherWay: string = '',
 ): void {
   const warnings = findings.filter(({ severity }) => severity === 'warning');
-  tell(context, warnings, hasErrors(findings));
+  reportFindings(context, warnings, hasErrors(findings));
   if (!hasErrors(findings)) return;
   const errors = findings.filter(({ severity }) => severity === 'error');
-  say(context, abridgeFindings(errors, ERRORS_PER_RULE, talkColours(context)));
+  say(context, abridgeFindings(errors, ERRORS_PER_RULE, stderrColours(context)));
   say(
     context,
     `${cluster.file}: ${countFindings(errors)}. Nothing was sent or written.${otherWay === '' ? '' : ` ${otherWay}.`}`,

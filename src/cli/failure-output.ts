@@ -4,7 +4,7 @@ import { ERROR_CODES, IchorError, messageOf } from '../base/errors.ts';
 import { renderArgumentError } from './argument-errors.ts';
 import type { IchorContext } from './context.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
-import { whatDoesThatHere } from './other-verbs.ts';
+import { equivalentCommandHint } from './other-verbs.ts';
 import { safeJson, safeText } from './terminal/safe-text.ts';
 
 type Output = Pick<IchorContext, 'process'>;
@@ -34,7 +34,7 @@ export function failureTexts(
     exceptionWhileLoadingCommandFunction: told,
     exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0], hasFlag)),
     noCommandRegisteredForInput: (args) => {
-      const here = whatDoesThatHere(args.input, words[0]);
+      const here = equivalentCommandHint(args.input, words[0]);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
       return wrongInput(
         `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor help all\` lists the commands.`,

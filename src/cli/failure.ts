@@ -1,9 +1,9 @@
 /** Converts errors into messages and exit codes. */
 import { ERROR_CODES, IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
-import { isFileTrouble, whyFile } from '../base/file-trouble.ts';
+import { isFileError, describeFileError } from '../base/file-trouble.ts';
 import type { Finding } from '../spec/finding.ts';
 
-export interface ToldError {
+export interface ReportedError {
   readonly code: IchorErrorCode;
   readonly message: string;
   readonly findings: readonly Finding[];
@@ -17,9 +17,9 @@ export class Exit extends Error {
   override readonly name = 'Exit';
   readonly code: number;
   /** The error to print with `--output json`, if the command has printed only text. */
-  readonly error: ToldError | undefined;
+  readonly error: ReportedError | undefined;
 
-  constructor(code: number, error?: ToldError) {
+  constructor(code: number, error?: ReportedError) {
     super(`exit ${code}`);
     this.code = code;
     this.error = error;
@@ -29,14 +29,14 @@ export class Exit extends Error {
 export function exitCodeOf(reason: unknown): number {
   if (reason instanceof Exit) return reason.code;
   if (reason instanceof IchorError) return ERROR_CODES[reason.code].exit;
-  if (isFileTrouble(reason)) return ERROR_CODES['invalid-input'].exit;
+  if (isFileError(reason)) return ERROR_CODES['invalid-input'].exit;
   return ERROR_CODES.internal.exit;
 }
 
 /** Formats an error with its location and hint. An internal error includes its stack trace, for bug reports. */
 export function renderFailure(reason: unknown): string {
   if (reason instanceof Exit) return '';
-  if (isFileTrouble(reason))
+  if (isFileError(reason))
     return `error: ${fileText(reason)}\n  hint: ${reason.code === 'ENOSPC' ? 'Make room there, or name another place.' : 'Check the path, its folder and the rights on them.'}`;
   if (!(reason instanceof IchorError)) {
     const stack = reason instanceof Error && reason.stack !== undefined ? reason.stack : messageOf(reason);
@@ -49,5 +49,5 @@ export function renderFailure(reason: unknown): string {
 
 function fileText(reason: Error & { readonly code: string }): string {
   const path = 'path' in reason && typeof reason.path === 'string' ? reason.path : undefined;
-  return path === undefined ? reason.message : `${path}: ${whyFile(reason)}`;
+  return path === undefined ? reason.message : `${path}: ${describeFileError(reason)}`;
 }

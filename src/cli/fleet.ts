@@ -40,7 +40,7 @@ export async function runFleet<Flags extends FleetFlags>(
   const hasDetails = flags.details === true && flags.output !== 'json';
   const limit = createLimiter(hasDetails ? 1 : PARALLEL);
   const results = await Promise.all(
-    found.map((one) => limit.run(() => (hasDetails ? runAloud(call, one) : runQuietly(call, one)))),
+    found.map((one) => limit.run(() => (hasDetails ? runWithOutput(call, one) : runQuietly(call, one)))),
   );
   if (flags.output === 'json')
     printJson(context, { clusters: results.map(({ name, file, exit, output }) => ({ name, file, exit, output })) });
@@ -60,7 +60,7 @@ async function applyInTurn<Flags extends FleetFlags>(
   const { context } = call;
   say(context, `Applying in this order: ${namesOf(members)}.`);
   for (const [index, member] of members.entries()) {
-    const { exit } = await runAloud(call, member);
+    const { exit } = await runWithOutput(call, member);
     if (exit === 0) continue;
     const rest = members.slice(index + 1);
     say(context, `Stopped at ${member.name}.${rest.length === 0 ? '' : ` Not applied: ${namesOf(rest)}.`}`);
@@ -88,7 +88,7 @@ function inOrder(
   return [...first, ...members.filter((member) => !first.includes(member))];
 }
 
-async function runAloud<Flags extends FleetFlags>(
+async function runWithOutput<Flags extends FleetFlags>(
   { context, flags, run }: Call<Flags>,
   member: FleetMember,
 ): Promise<Result> {

@@ -7,7 +7,7 @@ import { decimalSize } from '../base/byte-size.ts';
 import { renderDuration } from '../base/duration.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
 import { imageOfAsset } from '../images/node-image.ts';
-import { installerWish, mediaWish } from '../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../images/node-wishes.ts';
 import { askerOf } from './cluster/approval.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
@@ -29,19 +29,19 @@ export function openImageFetcher(
     surroundings,
     signal,
     inform: (text) => say(context, text),
-    onProgress: tellProgress(context),
+    onProgress: createProgressPrinter(context),
     submit(cluster, node, asset) {
       const wish =
         asset === 'iso'
-          ? mediaWish(cluster, node)
-          : { ...installerWish(cluster, node), image: imageOfAsset(cluster, node, asset), installs: false };
+          ? requiredMedia(cluster, node)
+          : { ...requiredInstaller(cluster, node), image: imageOfAsset(cluster, node, asset), installs: false };
       return provide(context, cluster, { access, wanted: [wish] }, signal);
     },
   });
 }
 
 /** Prints a line for every 10 % of each download, which also reads well in a log. */
-export function tellProgress(context: IchorContext): (progress: DownloadProgress) => void {
+export function createProgressPrinter(context: IchorContext): (progress: DownloadProgress) => void {
   let shown = 0;
   return ({ receivedBytes, totalBytes, bytesPerSecond, remainingMs }) => {
     const tenth = totalBytes === undefined ? 0 : Math.floor((receivedBytes / totalBytes) * 10);

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { IchorError } from '../base/errors.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
 import type { IchorContext } from './context.ts';
-import { whyFile } from '../base/file-trouble.ts';
+import { describeFileError } from '../base/file-trouble.ts';
 import { readTextFile } from '../base/text-file.ts';
 
 export async function readInput(context: IchorContext, file: string, maxBytes?: number): Promise<string> {
@@ -12,7 +12,7 @@ export async function readInput(context: IchorContext, file: string, maxBytes?: 
     return readTextFile(resolve(context.cwd, file), file, maxBytes);
   } catch (reason) {
     if (reason instanceof IchorError) throw reason;
-    throw new IchorError('not-found', `${file} cannot be read: ${whyFile(reason)}`, {
+    throw new IchorError('not-found', `${file} cannot be read: ${describeFileError(reason)}`, {
       hint: 'Check the path; - reads standard input.',
       cause: reason,
     });

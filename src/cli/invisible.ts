@@ -5,7 +5,7 @@ import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 
 /** Runs `work` and reports the first invisible character: as a hint if the work fails, otherwise as a warning. */
-export function withVisible<T>(context: IchorContext, patches: readonly string[], work: () => T): T {
+export function reportingInvisibleCharacters<T>(context: IchorContext, patches: readonly string[], work: () => T): T {
   const [found] = patches.flatMap(invisibleCharacters);
   if (found === undefined) return work();
   const place = `line ${found.line}, column ${found.column} of the patch`;

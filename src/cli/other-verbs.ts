@@ -1,6 +1,6 @@
 /** Hints for users who type a talosctl or talhelper command out of habit. */
 import { shellWord } from '../base/shell-word.ts';
-const HERE: Readonly<Record<string, string>> = {
+const EQUIVALENTS: Readonly<Record<string, string>> = {
   upgrade:
     'Write the new version as `talos:` into the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
   'upgrade-k8s':
@@ -20,18 +20,20 @@ const HERE: Readonly<Record<string, string>> = {
   genurl: '`ichor image urls` prints the installer and every image of the nodes.',
   genschema: 'The JSON Schema of the cluster file is in the package: schema/cluster.schema.json.',
 };
-const OF_A_NODE = new Set(
+const TALOSCTL_NODE_COMMANDS = new Set(
   'cgroups conformance containers copy cp dashboard edit etcd get inspect list ls memory meta mounts netstat patch pcap processes ps read restart stats support time usage'.split(
     ' ',
   ),
 );
 
 /** Suggests Ichor's equivalent. Undefined if the word is not a talosctl or talhelper command. */
-export function whatDoesThatHere(word: string, group?: string): string | undefined {
+export function equivalentCommandHint(word: string, group?: string): string | undefined {
   if (group === 'etcd')
     return `\`ichor etcd\` has status, defrag and alarms. For the others: \`ichor talosctl NODE -- etcd ${shellWord(word)}\`.`;
-  if (Object.hasOwn(HERE, word)) return HERE[word];
-  return OF_A_NODE.has(word) ? `Run that through talosctl: \`ichor talosctl NODE -- ${shellWord(word)}\`.` : undefined;
+  if (Object.hasOwn(EQUIVALENTS, word)) return EQUIVALENTS[word];
+  return TALOSCTL_NODE_COMMANDS.has(word)
+    ? `Run that through talosctl: \`ichor talosctl NODE -- ${shellWord(word)}\`.`
+    : undefined;
 }
 
 const FLAGS: Readonly<Record<string, string>> = {
@@ -46,6 +48,6 @@ const FLAGS: Readonly<Record<string, string>> = {
 };
 
 /** What to type instead of a flag that people know from other tools. Undefined for any other flag. */
-export function whatReplacesFlag(command: string | undefined, flag: string): string | undefined {
+export function equivalentFlagHint(command: string | undefined, flag: string): string | undefined {
   return FLAGS[`${command} --${flag}`];
 }

@@ -90,7 +90,7 @@ const event = runEvent(plan);
 const silentNodes = z.array(z.looseObject({ node: text, why: text }));
 const etcdAlarms = z.array(z.looseObject({ alarm: text, member: text, node: text.optional() }));
 /** A plan with --dry-run, otherwise events. */
-const nodeWork = z.union([z.looseObject({ plan }), event]);
+const operationOutput = z.union([z.looseObject({ plan }), event]);
 
 /** Fleet output, which wraps each cluster's own output. */
 const fleet = z.looseObject({
@@ -116,7 +116,7 @@ export const OUTPUTS = {
       secrets: z.enum(['throwaway', 'bundle', 'not compared']),
     })
     .or(fleet),
-  apply: z.union([...nodeWork.options, z.looseObject({ cluster: text, file: text }), fleet]),
+  apply: z.union([...operationOutput.options, z.looseObject({ cluster: text, file: text }), fleet]),
   status: status.or(fleet),
   logs: z.union([
     z.looseObject({
@@ -189,8 +189,8 @@ export const OUTPUTS = {
     alarms: etcdAlarms,
     advice: texts,
   }),
-  'etcd alarms': z.union([z.looseObject({ alarms: etcdAlarms }), nodeWork]),
-  ...Object.fromEntries(OPERATION_COMMANDS.map((name) => [name, nodeWork])),
+  'etcd alarms': z.union([z.looseObject({ alarms: etcdAlarms }), operationOutput]),
+  ...Object.fromEntries(OPERATION_COMMANDS.map((name) => [name, operationOutput])),
   recover: z.union([z.looseObject({ plan, source: text }), event]),
   restore: z.union([z.looseObject({ plan, source: text }), z.looseObject({ backup: backupSummary, rehearsal }), event]),
   'backup create': z.looseObject({ location: text, sizeBytes: count, recipients: texts, manifest: z.looseObject({}) }),

@@ -7,12 +7,12 @@ import { wrapText } from './terminal/wrap.ts';
 export type Colours = ReturnType<typeof pc.createColors>;
 
 /** Colours for text on stderr; plain text when it is not a terminal. */
-export function talkColours(context: IchorContext): Colours {
+export function stderrColours(context: IchorContext): Colours {
   return pc.createColors(hasColour(context, context.process.stderr));
 }
 
 /** Colours for what is written to stdout. */
-export function dataColours(context: IchorContext): Colours {
+export function stdoutColours(context: IchorContext): Colours {
   return pc.createColors(hasColour(context, context.process.stdout));
 }
 

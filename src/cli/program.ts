@@ -18,7 +18,7 @@ interface Program {
 }
 
 /** These commands write a missing cache. Others leave no file behind. */
-const KEEPING: ReadonlySet<string | undefined> = new Set(['check', 'render', 'diff', 'plan']);
+const CACHE_WRITING_COMMANDS: ReadonlySet<string | undefined> = new Set(['check', 'render', 'diff', 'plan']);
 
 export function loadProgram(folder: URL, words: readonly string[]): Program {
   const path = fileURLToPath(new URL('program.cjs', folder));
@@ -26,7 +26,13 @@ export function loadProgram(folder: URL, words: readonly string[]): Program {
   // The files of the other commands require this one, and must get the same instance.
   const module = new Module(path);
   require.cache[path] = module;
-  compile(path, KEEPING.has(words[0])).runInThisContext()(module.exports, require, module, path, dirname(path));
+  compile(path, CACHE_WRITING_COMMANDS.has(words[0])).runInThisContext()(
+    module.exports,
+    require,
+    module,
+    path,
+    dirname(path),
+  );
   module.loaded = true;
   return module.exports;
 }

@@ -1,10 +1,10 @@
 /** Runs one command in the real process. */
-import { runWords } from './application.ts';
+import { runCommandLine } from './application.ts';
 import { createProcessContext } from './process-context.ts';
 
 export async function runCommand(words: readonly string[]): Promise<void> {
   const context = createProcessContext();
-  await runWords(words, context);
+  await runCommandLine(words, context);
   // stricli uses negative exit codes for usage errors, such as an unknown flag or command. Map them to 1.
   if (typeof process.exitCode === 'number' && process.exitCode < 0) process.exitCode = 1;
 }

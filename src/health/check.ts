@@ -1,5 +1,5 @@
 /** Types and verdict helpers for health checks against the running cluster. */
-import type { BalancerLook } from '../kubernetes/balancer-look.ts';
+import type { BalancerReport } from '../kubernetes/balancer-look.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import type { WantedImage } from '../images/drift.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
@@ -18,7 +18,7 @@ export interface HealthInput {
   /** Why the API server at this address is not ready. Undefined if it is ready, or unreachable from here. */
   readonly whyApiServerIsDown?: (address: string) => Promise<string | undefined>;
   /** Finds the backends of the API load balancer, given the node addresses. */
-  readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerLook | undefined>;
+  readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerReport | undefined>;
   /** The desired image, keyed by node name. */
   readonly images: ReadonlyMap<string, WantedImage>;
   /** Check the `parts` stage even if an earlier stage fails. Meant for one-off checks that no run waits on. */
@@ -52,7 +52,7 @@ export function failed(message: string, evidence: readonly string[] = []): Verdi
 }
 
 /** A failure that lasts until a person acts, so waiting is pointless. */
-export function failedForGood(message: string, evidence: readonly string[] = []): Verdict {
+export function failedPermanently(message: string, evidence: readonly string[] = []): Verdict {
   return { state: 'failed', message, evidence, isLasting: true };
 }
 

@@ -1,7 +1,7 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
-import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Sighting } from './rule.ts';
+import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Detection } from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
@@ -31,11 +31,11 @@ export interface Cause extends Fault {
   readonly consequences: readonly Fault[];
 }
 
-interface Found extends Sighting {
+interface Found extends Detection {
   readonly rule: Rule;
 }
 
-const MOST_EVIDENCE = 6;
+const MAX_EVIDENCE_LINES = 6;
 
 /** Returns errors before warnings, each in boot order. */
 export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
@@ -165,7 +165,7 @@ function causeOf(group: Group, following: readonly Found[]): Cause {
     ...optional('fails', group.some(isError) ? failsOf([...group, ...following]) : undefined),
     ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
     why: rule.why,
-    evidence: [...new Set(lines)].slice(0, MOST_EVIDENCE),
+    evidence: [...new Set(lines)].slice(0, MAX_EVIDENCE_LINES),
     remedy: node === undefined ? remedy : remedy.replaceAll(/\bNODE\b/g, () => shellWord(node)),
     consequences: grouped(following).map(faultOf),
   };

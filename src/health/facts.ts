@@ -9,7 +9,7 @@ import { ipsOf, isUp, logOf, namesOf, nodeAt, planesOf } from './search.ts';
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
 
-export function holdersOf(evidence: Evidence): readonly string[] {
+export function vipHolders(evidence: Evidence): readonly string[] {
   return namesOf(evidence.nodes.filter((node) => ipsOf(node).includes(evidence.vip ?? '')));
 }
 
@@ -25,7 +25,7 @@ export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
   );
 }
 
-export function sizeOf({ etcd, config }: NodeEvidence): readonly string[] {
+export function etcdSizeLines({ etcd, config }: NodeEvidence): readonly string[] {
   if (etcd === undefined || config === undefined) return [];
   return [
     `the database has ${binarySize(etcd.sizeBytes)}, ${binarySize(etcd.usedBytes)} in use; the quota is ${binarySize(config.etcdQuotaBytes)}`,
@@ -46,7 +46,7 @@ export function describeService(port: number): string {
 }
 
 /** A busy link loses a packet now and then. */
-const LEAST_SETBACKS = 3;
+const MIN_LOSS_EVENTS = 3;
 
 export function lossyPairs(
   evidence: Evidence,
@@ -54,7 +54,7 @@ export function lossyPairs(
   return evidence.nodes.flatMap(({ name: from, losses = [] }) =>
     losses.flatMap(({ peer, setbacks }) => {
       const to = nodeAt(evidence, peer)?.name ?? from;
-      return to !== from && setbacks >= LEAST_SETBACKS ? { from, to, setbacks } : [];
+      return to !== from && setbacks >= MIN_LOSS_EVENTS ? { from, to, setbacks } : [];
     }),
   );
 }

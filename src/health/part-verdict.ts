@@ -21,12 +21,12 @@ export function partVerdict(
   const all = [...problems, ...evidence];
   const [first] = problems;
   if (first !== undefined) return failed(withMore(first, problems.length), all);
-  if (silent.length > 0) return leftOpen(silent, answers.length, all);
+  if (silent.length > 0) return undecided(silent, answers.length, all);
   return succeeded(`${answers.length} of ${answers.length} nodes`, all);
 }
 
 /** An undecided verdict. `silent` names the unreachable nodes, and Kubernetes if it is unreachable too. */
-export function leftOpen(silent: readonly string[], count: number, evidence: readonly string[]): Verdict {
+export function undecided(silent: readonly string[], count: number, evidence: readonly string[]): Verdict {
   const known = count - silent.filter((name) => name !== KUBERNETES).length;
   return {
     state: 'running',
@@ -36,14 +36,14 @@ export function leftOpen(silent: readonly string[], count: number, evidence: rea
 }
 
 /** The names of the nodes without an authenticated Talos session. */
-export function silentIn(nodes: readonly HealthNode[]): readonly string[] {
+export function unreachableNames(nodes: readonly HealthNode[]): readonly string[] {
   return nodes.flatMap(({ kind, spec }) => (kind === 'closed' ? spec.name : []));
 }
 
 /** Returns an undecided verdict if unreachable nodes could account for all of a workload's `lacking` pods. */
-export function lackingOnSilent({ nodes }: HealthInput, lacking: number): Verdict | undefined {
-  const silent = silentIn(nodes);
-  return lacking > 0 && lacking <= silent.length ? leftOpen(silent, nodes.length, []) : undefined;
+export function undecidedIfUnreachable({ nodes }: HealthInput, lacking: number): Verdict | undefined {
+  const silent = unreachableNames(nodes);
+  return lacking > 0 && lacking <= silent.length ? undecided(silent, nodes.length, []) : undefined;
 }
 
 /** Stands for the Kubernetes API in a list of unreachable nodes. It cannot clash, since node names are lower case. */

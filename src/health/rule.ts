@@ -43,7 +43,7 @@ export const PARTS = [
 export type Part = (typeof PARTS)[number];
 
 /** The program that prints a text. A test searches that program for the text, except for `other` (the kernel, add-ons, Proxmox VE). */
-export type Speaker = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
+export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
 
 export type Severity = 'error' | 'warning';
 
@@ -75,7 +75,7 @@ export interface Rule {
   /** NODE stands for the name of the node. */
   readonly remedy: string;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
-  readonly texts?: Readonly<Partial<Record<Speaker, readonly string[]>>>;
+  readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
   /** Absent if the fault shows only in a command's error message. */
   readonly find?: Finder;
 }
@@ -83,9 +83,9 @@ export interface Rule {
 /** Whether a text has one of the rule's `texts`. */
 export type Matches = (text: string) => boolean;
 
-export type Finder = (evidence: Evidence, matches: Matches) => readonly Sighting[];
+export type Finder = (evidence: Evidence, matches: Matches) => readonly Detection[];
 
-export interface Sighting {
+export interface Detection {
   /** Absent for a fault of the whole cluster. */
   readonly node?: string;
   /** Other nodes whose faults may cause this fault, or result from it. */

@@ -3,10 +3,10 @@ import { optional } from '../base/record.ts';
 import { quoted, unescaped, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
-import type { Finder, Matches, Sighting } from './rule.ts';
+import type { Finder, Matches, Detection } from './rule.ts';
 
 /** A rule's result for one node. False, undefined or empty evidence means no fault. */
-type Seen = Omit<Sighting, 'node'> | false | undefined;
+type Seen = Omit<Detection, 'node'> | false | undefined;
 type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => Seen;
 
 /** Runs `find` on every node in the cluster file. */
@@ -72,21 +72,21 @@ export function logOf(node: NodeEvidence, source: string, withinMs: number = REC
 }
 
 /** The last of these lines, short enough to print. */
-export function lastOf(lines: readonly string[], count = 2): readonly string[] {
+export function lastQuotedLines(lines: readonly string[], count = 2): readonly string[] {
   return [...new Set(lines.map((line) => quoted(unescaped(line))))].slice(-count);
 }
 
 export function inLogs(...sources: readonly string[]): Finder {
   return onNodes((node, _, matches) => ({
     evidence: sources.flatMap((source) =>
-      lastOf(logOf(node, source).filter(matches), 1).map((line) => `${source}: ${line}`),
+      lastQuotedLines(logOf(node, source).filter(matches), 1).map((line) => `${source}: ${line}`),
     ),
   }));
 }
 
 /** Searches the whole kernel log, since a driver logs its error only once. */
 export const inKernelLog: Finder = onNodes((node, _, matches) => ({
-  evidence: lastOf(logOf(node, 'kernel', Infinity).filter(matches)),
+  evidence: lastQuotedLines(logOf(node, 'kernel', Infinity).filter(matches)),
 }));
 
 /** Talos gives a pull up after 20 minutes, and the service fails with its error. */
@@ -112,7 +112,7 @@ export function inCrashes(service: RegExp): Finder {
     const crashes = crashesOf(node, service);
     const logs = Object.keys(node.logs ?? {}).filter((source) => service.test(source));
     const said = crashes.length === 0 ? [] : logs.flatMap((source) => logOf(node, source));
-    return { evidence: crashes.some(matches) ? crashes.filter(matches) : lastOf(said.filter(matches), 1) };
+    return { evidence: crashes.some(matches) ? crashes.filter(matches) : lastQuotedLines(said.filter(matches), 1) };
   });
 }
 
@@ -126,7 +126,7 @@ function podsOf(evidence: Evidence): readonly TroubledPod[] {
 export function onPods(find: (pod: TroubledPod, matches: Matches) => readonly string[]): Finder {
   return (evidence, matches) =>
     podsOf(evidence).flatMap((pod) => {
-      const lines = lastOf(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
+      const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
       return lines.length === 0
         ? []
         : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), evidence: lines };
@@ -154,7 +154,7 @@ export function pullsOf(node: NodeEvidence, evidence: Evidence): readonly string
 }
 
 export const inPulls: Finder = onAnyNode((node, evidence, matches) => ({
-  evidence: lastOf(pullsOf(node, evidence).filter(matches)),
+  evidence: lastQuotedLines(pullsOf(node, evidence).filter(matches)),
 }));
 
 /** Reports findings of `ichor plan` as faults, with the same wording. */

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { balancerProblems, lookAtBalancer } from './balancer-look.ts';
+import { balancerProblems, inspectBalancer } from './balancer-look.ts';
 
 const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((name, index) => ({ name, address: `10.0.4.10${index + 1}` }));
 
 /** A balancer that takes its backends in turn; `down` do not answer at all. */
 async function problemsWith(backends: readonly string[], down: readonly string[] = []): Promise<readonly string[]> {
   let turn = 0;
-  const seen = await lookAtBalancer(
+  const seen = await inspectBalancer(
     {
       endpoint: { host: 'api.lan', port: 6443 },
       controlPlanes: PLANES,

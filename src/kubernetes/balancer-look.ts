@@ -1,14 +1,14 @@
 /** Discovers a load balancer's backends by connecting through it. Finds unused control planes, and backends that are not control planes. */
 import { plural } from '../base/plural.ts';
-import type { LookAtServer } from './server-look.ts';
+import type { InspectServer } from './server-look.ts';
 
-export interface BalancerOrder {
+export interface BalancerQuery {
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly controlPlanes: readonly { readonly name: string; readonly address: string }[];
-  readonly look: LookAtServer;
+  readonly look: InspectServer;
 }
 
-export interface BalancerLook {
+export interface BalancerReport {
   readonly connections: number;
   /** The number of connections that reached no API server. */
   readonly unanswered: number;
@@ -26,10 +26,10 @@ const ROUNDS = 4;
 const SHOWN_NAMES = 3;
 
 /** Undefined if nothing answers or the balancer terminates TLS, since the backends are then unknown. */
-export async function lookAtBalancer(
-  { endpoint, controlPlanes, look }: BalancerOrder,
+export async function inspectBalancer(
+  { endpoint, controlPlanes, look }: BalancerQuery,
   signal: AbortSignal,
-): Promise<BalancerLook | undefined> {
+): Promise<BalancerReport | undefined> {
   const direct = await Promise.all(
     controlPlanes.map(async ({ name, address }) => {
       const found = await look(address, API_SERVER_PORT, signal);
@@ -77,7 +77,7 @@ export function balancerProblems({
   reached,
   left,
   strangers,
-}: BalancerLook): readonly string[] {
+}: BalancerReport): readonly string[] {
   const isOne = reached.length === 1 && left.length > 0;
   return [
     ...(left.length === 0

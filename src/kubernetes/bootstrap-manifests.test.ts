@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { applied } from '../sim/cluster/managed-fields.ts';
-import { lookAtManifests, syncManifests } from './bootstrap-manifests.ts';
-import type { ApplyHow, LiveObject, Manifest, ObjectServer } from './port.ts';
+import { compareManifests, syncManifests } from './bootstrap-manifests.ts';
+import type { ServerSideApplyOptions, LiveObject, Manifest, ObjectServer } from './port.ts';
 
 type Server = Pick<ObjectServer, 'get' | 'kinds' | 'apply'>;
 
@@ -14,7 +14,10 @@ function memory(): {
   const objects = new Map<string, LiveObject>();
   const live = (value: object, name: string): LiveObject =>
     Object.assign({ apiVersion: '', kind: '', metadata: { name, uid: name, resourceVersion: '1' } }, value);
-  const put = (object: Manifest, { manager, force, dryRun }: ApplyHow): ReturnType<ObjectServer['apply']> => {
+  const put = (
+    object: Manifest,
+    { manager, force, dryRun }: ServerSideApplyOptions,
+  ): ReturnType<ObjectServer['apply']> => {
     const { name } = object.metadata;
     const outcome = applied(objects.get(name), { ...object }, { manager, time: '2026-01-01T00:00:00Z' }, force);
     if ('conflicts' in outcome) return Promise.resolve({ kind: 'conflict', fields: outcome.conflicts });
@@ -57,7 +60,7 @@ test('only what is still in Talos’ hands is brought up to its manifest', async
   );
   const manifests = ['behind', 'same', 'edited', 'argo', 'removed'].map((name) => map(name, { version: '2' }));
 
-  const before = await lookAtManifests(server, manifests, {});
+  const before = await compareManifests(server, manifests, {});
   const changed = await syncManifests(server, manifests, {});
 
   expect(before.map(({ state, why }) => [state, why])).toEqual([
@@ -84,7 +87,7 @@ test('an object that somebody has marked for Helm is left alone, but not one who
   write(map('marked', { version: '1' }, mark), 'kubectl-annotate');
   write(map('rendered', { version: '1' }, mark), 'talos');
 
-  const looks = await lookAtManifests(
+  const looks = await compareManifests(
     server,
     [map('marked', { version: '2' }), map('rendered', { version: '2' }, mark)],
     {},

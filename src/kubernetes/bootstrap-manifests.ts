@@ -10,7 +10,7 @@ import { stateOf } from './addons/state.ts';
 import { objects } from './objects.ts';
 import type { ApplyAnswer, KubernetesCallOptions, LiveObject, Manifest, ObjectAddress, ObjectServer } from './port.ts';
 
-export interface ManifestLook {
+export interface ManifestStatus {
   /** `DaemonSet kube-system/kube-proxy` */
   readonly object: string;
   /** `behind`: the object differs from its manifest. `absent`: somebody has removed the object. */
@@ -32,11 +32,11 @@ export interface ManifestLook {
 /** The field managers of Talos and talosctl. */
 const TALOS: ReadonlySet<string> = new Set(['talos', 'talosctl']);
 
-export function lookAtManifests(
+export function compareManifests(
   server: ObjectServer,
   manifests: readonly Manifest[],
   options: KubernetesCallOptions,
-): Promise<readonly ManifestLook[]> {
+): Promise<readonly ManifestStatus[]> {
   const kinds = new Kinds(server);
   return Promise.all(
     manifests.filter(isKept).map(async (manifest) => (await compare(server, kinds, manifest, options)).look),
@@ -108,7 +108,7 @@ function isKept(manifest: Manifest): boolean {
 }
 
 interface Comparison {
-  readonly look: ManifestLook;
+  readonly look: ManifestStatus;
   readonly change?: Change;
 }
 
@@ -133,7 +133,7 @@ async function takeOverFields(
   const own = entries.filter(
     (entry) => isCreation(entry) || (entry['manager'] === 'talos' && entry['operation'] === 'Apply'),
   );
-  const fieldsV1 = own.map((entry) => entry['fieldsV1']).reduce(united, {});
+  const fieldsV1 = own.map((entry) => entry['fieldsV1']).reduce(mergeFieldSets, {});
   const value = [...entries.filter((entry) => !own.includes(entry)), { ...own[0], operation: 'Apply', fieldsV1 }];
   await server.patch(
     place,
@@ -145,9 +145,11 @@ async function takeOverFields(
   );
 }
 
-function united(one: unknown, other: unknown): Fields {
+function mergeFieldSets(one: unknown, other: unknown): Fields {
   const [left, right] = [fieldsOf(one), fieldsOf(other)];
-  return Object.fromEntries(Object.keys({ ...left, ...right }).map((key) => [key, united(left[key], right[key])]));
+  return Object.fromEntries(
+    Object.keys({ ...left, ...right }).map((key) => [key, mergeFieldSets(left[key], right[key])]),
+  );
 }
 
 async function compare(

@@ -22,7 +22,7 @@ export function kubernetesErrorFrom(reason: unknown, call: KubernetesCall): Icho
 
 /** Builds the error for an unsuccessful reply, using the `message` of its Status object. */
 export function errorOfReply(reply: KubernetesReply, call: KubernetesCall): IchorError {
-  const { code, hint } = ofStatus(reply.status);
+  const { code, hint } = classifyStatus(reply.status);
   return new IchorError(
     code,
     `Kubernetes API at ${call.server}: ${call.call} answered ${reply.status}: ${statusMessage(reply.body)}`,
@@ -31,7 +31,11 @@ export function errorOfReply(reply: KubernetesReply, call: KubernetesCall): Icho
 }
 
 /** The answer, or `otherwise` when the call fails with one of these codes. */
-export async function unless<T, U>(codes: readonly IchorErrorCode[], answer: Promise<T>, otherwise: U): Promise<T | U> {
+export async function catchCodes<T, U>(
+  codes: readonly IchorErrorCode[],
+  answer: Promise<T>,
+  otherwise: U,
+): Promise<T | U> {
   try {
     return await answer;
   } catch (reason) {
@@ -52,10 +56,10 @@ function classify(reason: unknown, signal: AbortSignal): Verdict {
     return { code: 'interrupted', why: 'stopped by the caller' };
   }
   const code = reason instanceof Error && 'code' in reason && typeof reason.code === 'string' ? reason.code : '';
-  return { ...ofNodeCode(code), why: messageOf(reason) };
+  return { ...classifyNodeError(code), why: messageOf(reason) };
 }
 
-function ofNodeCode(code: string): Omit<Verdict, 'why'> {
+function classifyNodeError(code: string): Omit<Verdict, 'why'> {
   switch (code) {
     // The client rejected the server's certificate: another cluster answers, or the clocks differ.
     case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
@@ -77,7 +81,7 @@ function ofNodeCode(code: string): Omit<Verdict, 'why'> {
   }
 }
 
-function ofStatus(status: number): { readonly code: IchorErrorCode; readonly hint?: string } {
+function classifyStatus(status: number): { readonly code: IchorErrorCode; readonly hint?: string } {
   // The API server completes the handshake with any client certificate, then answers 401 to a foreign one.
   if (status === 401 || status === 403)
     return {

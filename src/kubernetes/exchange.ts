@@ -24,7 +24,7 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
   return async (request, { statuses, read }, { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = {}) => {
     let patienceMs = timeoutMs * PAUSES_PER_TIMEOUT;
     for (;;) {
-      const deadline = withSilenceLimit(clock, timeoutMs, signal);
+      const deadline = withIdleTimeout(clock, timeoutMs, signal);
       const call: KubernetesCall = {
         server,
         call: `${request.method} ${request.path.replace(PAGING, '')}`,
@@ -51,7 +51,7 @@ function pauseOf({ status, retryAfterMs }: KubernetesReply): number {
 }
 
 /** Aborts `ms` after its start or its last restart, or when `parent` does. */
-function withSilenceLimit(
+function withIdleTimeout(
   clock: Clock,
   ms: number,
   parent: AbortSignal | undefined,

@@ -3,7 +3,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { IchorError } from '../base/errors.ts';
 import type { Fields } from '../base/record.ts';
 import { map, number, parse, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, Manifest, ObjectPlace, ObjectServer } from './port.ts';
+import type { KubernetesCallOptions, LiveObject, Manifest, NamespacedName, ObjectServer } from './port.ts';
 
 /** One revision of a release. Its values and manifest may hold secrets. */
 export interface HelmRelease {
@@ -33,7 +33,7 @@ const MAX_RECORD_BYTES = 64 * 1024 * 1024;
 /** The revisions that are not superseded, oldest first. `namespace` is that of the Secrets. */
 export async function readHelmHistory(
   server: ObjectServer,
-  { namespace, name }: ObjectPlace,
+  { namespace, name }: NamespacedName,
   options?: KubernetesCallOptions,
 ): Promise<readonly HelmRelease[]> {
   return decodeAll(await server.list({ ...SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));

@@ -6,13 +6,13 @@
 import { messageOf } from '../base/errors.ts';
 import { monotonic, type Clock } from '../base/system.ts';
 import type { LeaseServer } from './leases.ts';
-import type { Lease, LeaseTerms, ObjectPlace } from './port.ts';
+import type { Lease, LeaseTerms, NamespacedName } from './port.ts';
 
 export interface LeaseLockParts {
   readonly clock: Clock;
   /** An API server that answers; undefined while none is known. */
   readonly session: () => LeaseServer | undefined;
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   /** A unique, readable identity that names the host, the process and the run. */
   readonly holder: string;
   readonly durationMs?: number;

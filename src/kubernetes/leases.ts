@@ -1,8 +1,8 @@
 /** Calls for Leases (coordination.k8s.io/v1). Each write is conditional on the version that was read, so no other write is lost. */
 import type { IchorErrorCode } from '../base/errors.ts';
-import { unless } from './errors.ts';
+import { catchCodes } from './errors.ts';
 import { map, number, parse, text } from './objects.ts';
-import type { KubernetesCallOptions, KubernetesSession, Lease, LeaseTerms, ObjectPlace } from './port.ts';
+import type { KubernetesCallOptions, KubernetesSession, Lease, LeaseTerms, NamespacedName } from './port.ts';
 import type { KubernetesRequest } from './transport.ts';
 
 export type LeaseServer = Pick<KubernetesSession, 'lease' | 'writeLease' | 'deleteLease'>;
@@ -15,18 +15,18 @@ const CONFLICT: readonly IchorErrorCode[] = ['world-moved', 'not-found'];
 export function leaseCalls(send: Send): LeaseServer {
   return {
     lease: (place, options) =>
-      unless(['not-found'], send({ method: 'GET', path: leasePath(place) }, parseLease, options), undefined),
+      catchCodes(['not-found'], send({ method: 'GET', path: leasePath(place) }, parseLease, options), undefined),
     writeLease({ place, before, terms }, options) {
       const request: KubernetesRequest =
         before === undefined
           ? { method: 'POST', path: leasesPath(place), body: leaseBody(place, terms) }
           : { method: 'PUT', path: leasePath(place), body: leaseBody(place, terms, before) };
-      return unless(CONFLICT, send(request, parseLease, options), undefined);
+      return catchCodes(CONFLICT, send(request, parseLease, options), undefined);
     },
     deleteLease(place, { resourceVersion }, options) {
       const body = JSON.stringify({ kind: 'DeleteOptions', apiVersion: 'v1', preconditions: { resourceVersion } });
       const request = { method: 'DELETE', path: leasePath(place), body } as const;
-      return unless(
+      return catchCodes(
         CONFLICT,
         send(request, () => undefined, options),
         undefined,
@@ -35,11 +35,11 @@ export function leaseCalls(send: Send): LeaseServer {
   };
 }
 
-export function leasesPath({ namespace }: Pick<ObjectPlace, 'namespace'>): string {
+export function leasesPath({ namespace }: Pick<NamespacedName, 'namespace'>): string {
   return `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
 }
 
-function leasePath(place: ObjectPlace): string {
+function leasePath(place: NamespacedName): string {
   return `${leasesPath(place)}/${place.name}`;
 }
 
@@ -61,7 +61,7 @@ export function leaseOf(lease: Readonly<Record<string, unknown>>): Lease {
 }
 
 /** With `before`, the server accepts the write only if the Lease is unchanged. */
-function leaseBody({ namespace, name }: ObjectPlace, terms: LeaseTerms, before?: Lease): string {
+function leaseBody({ namespace, name }: NamespacedName, terms: LeaseTerms, before?: Lease): string {
   return JSON.stringify({
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',

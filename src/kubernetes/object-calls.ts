@@ -1,6 +1,6 @@
 /** API calls for objects of any kind: discovery, server-side apply, patch and delete. */
 import { IchorError } from '../base/errors.ts';
-import { unless } from './errors.ts';
+import { catchCodes } from './errors.ts';
 import { readList, type Exchange } from './exchange.ts';
 import { evictionRequest, parseEviction } from './evictions.ts';
 import { map, objects, parse, text } from './objects.ts';
@@ -30,11 +30,11 @@ function readCalls(exchange: Exchange, send: Send): Reads {
   return {
     apiVersions: (options) => send({ method: 'GET', path: '/apis' }, parseApiVersions, options),
     kinds: (apiVersion, options) =>
-      unless(['not-found'], send({ method: 'GET', path: groupPath(apiVersion) }, parseKinds, options), []),
+      catchCodes(['not-found'], send({ method: 'GET', path: groupPath(apiVersion) }, parseKinds, options), []),
     get: (place, options) =>
-      unless(['not-found'], send({ method: 'GET', path: objectPath(place) }, parseObject, options), undefined),
+      catchCodes(['not-found'], send({ method: 'GET', path: objectPath(place) }, parseObject, options), undefined),
     async list(of, options) {
-      const list = await unless(
+      const list = await catchCodes(
         ['not-found'],
         readList(exchange, `${listPath(of)}${selectorOf(of)}`, options),
         undefined,

@@ -50,17 +50,17 @@ export interface KubernetesSession {
   kubeletHealthy(node: string, options?: KubernetesCallOptions): Promise<void>;
   isAllowed(query: AccessQuery, options?: KubernetesCallOptions): Promise<boolean>;
   /** The output of the pod, read by its kubelet. */
-  podLog(place: ObjectPlace, options?: KubernetesCallOptions): Promise<string>;
+  podLog(place: NamespacedName, options?: KubernetesCallOptions): Promise<string>;
   /** Undefined when there is no ConfigMap of that name. */
-  configMap(place: ObjectPlace, options?: KubernetesCallOptions): Promise<ConfigMap | undefined>;
+  configMap(place: NamespacedName, options?: KubernetesCallOptions): Promise<ConfigMap | undefined>;
   /** Lists events in all namespaces. By default the server drops events after an hour. */
   events(query: EventQuery, options?: KubernetesCallOptions): Promise<readonly KubernetesEvent[]>;
   /** Undefined if the Lease does not exist. */
-  lease(place: ObjectPlace, options?: KubernetesCallOptions): Promise<Lease | undefined>;
+  lease(place: NamespacedName, options?: KubernetesCallOptions): Promise<Lease | undefined>;
   /** Replaces the Lease `before`, or creates one if `before` is undefined. Returns undefined on a write conflict. */
   writeLease(write: LeaseWrite, options?: KubernetesCallOptions): Promise<Lease | undefined>;
   /** Deletes the Lease unless it has changed since it was read. */
-  deleteLease(place: ObjectPlace, lease: Lease, options?: KubernetesCallOptions): Promise<void>;
+  deleteLease(place: NamespacedName, lease: Lease, options?: KubernetesCallOptions): Promise<void>;
   /** Longhorn's Node objects; empty if Longhorn is not installed. */
   longhornNodes(options?: KubernetesCallOptions): Promise<readonly LonghornNode[]>;
   /** Access to raw objects of any kind. */
@@ -81,7 +81,7 @@ export interface ObjectQuery {
   readonly labelSelector?: string;
 }
 
-export interface ObjectPlace {
+export interface NamespacedName {
   readonly namespace: string;
   readonly name: string;
 }
@@ -103,7 +103,7 @@ export interface Lease extends LeaseTerms {
 }
 
 export interface LeaseWrite {
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly before: Lease | undefined;
   readonly terms: LeaseTerms;
 }
@@ -218,7 +218,12 @@ export interface ObjectServer {
    * Server-side apply; creates the object if needed. The field manager then owns the fields in `object`, and its earlier fields that `object`
    * omits are removed.
    */
-  apply(place: ObjectAddress, object: Manifest, how: ApplyHow, options?: KubernetesCallOptions): Promise<ApplyAnswer>;
+  apply(
+    place: ObjectAddress,
+    object: Manifest,
+    how: ServerSideApplyOptions,
+    options?: KubernetesCallOptions,
+  ): Promise<ApplyAnswer>;
   /** JSON patch (RFC 6902). */
   patch(
     place: ObjectAddress,
@@ -237,7 +242,7 @@ export interface ObjectServer {
   evict(pod: EvictedPod, options?: KubernetesCallOptions): Promise<EvictionAnswer>;
 }
 
-export interface EvictedPod extends ObjectPlace {
+export interface EvictedPod extends NamespacedName {
   /** Guards against evicting a newer pod of the same name. */
   readonly uid: string;
 }
@@ -292,7 +297,7 @@ export interface LiveObject extends Manifest {
   readonly metadata: ManifestMetadata & { readonly uid: string; readonly resourceVersion: string };
 }
 
-export interface ApplyHow {
+export interface ServerSideApplyOptions {
   /** The owner of the fields. */
   readonly manager: string;
   /** Takes fields from other managers. */

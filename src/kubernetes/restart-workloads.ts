@@ -1,6 +1,6 @@
 /** Restarts the pods that may use the Kubernetes API, as `kubectl rollout restart` does: each workload follows its own update strategy. */
 import { stateOf } from './addons/state.ts';
-import { unless } from './errors.ts';
+import { catchCodes } from './errors.ts';
 import { map, objects as objectsIn, text, texts } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
@@ -29,7 +29,7 @@ export async function restartTier(
       const isMarked = texts(map(templateOf(workload), 'metadata'), 'annotations')[RECORDS.restartedFor.name] === mark;
       if (!isMarked) {
         const part = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
-        await unless(
+        await catchCodes(
           ['not-found'],
           objects.merge({ apiVersion: 'apps/v1', plural, namespace, name }, part, options),
           undefined,

@@ -4,7 +4,7 @@ import { connect } from 'node:tls';
 import { withDeadline, type Clock } from '../base/system.ts';
 import type { Dialer } from '../base/world.ts';
 
-export interface ServerLook {
+export interface ServerCertificateInfo {
   /** The SHA-256 of the server's certificate. */
   readonly fingerprint: string;
   /** True if this cluster's CA signed the certificate. */
@@ -14,15 +14,19 @@ export interface ServerLook {
 }
 
 /** Opens a new connection on each call. Undefined if no TLS server answers. */
-export type LookAtServer = (host: string, port: number, signal: AbortSignal) => Promise<ServerLook | undefined>;
+export type InspectServer = (
+  host: string,
+  port: number,
+  signal: AbortSignal,
+) => Promise<ServerCertificateInfo | undefined>;
 
 const PATIENCE_MS = 3_000;
 
-export function createServerLook(parts: {
+export function createServerInspector(parts: {
   readonly clock: Clock;
   readonly dialer: Dialer;
   readonly caPem: string;
-}): LookAtServer {
+}): InspectServer {
   return async (host, port, signal) => {
     const target = parts.dialer.dial(host, port);
     if (target === undefined) return undefined;
@@ -30,7 +34,7 @@ export function createServerLook(parts: {
     try {
       const tunnel = await parts.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
       if (tunnel === null) return undefined;
-      return await new Promise<ServerLook | undefined>((resolve) => {
+      return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
         const socket = connect({
           ...(tunnel === undefined ? target : { socket: tunnel }),
           ca: parts.caPem,
@@ -39,7 +43,7 @@ export function createServerLook(parts: {
           rejectUnauthorized: false,
           checkServerIdentity: () => undefined,
         });
-        const end = (look?: ServerLook): void => {
+        const end = (look?: ServerCertificateInfo): void => {
           resolve(look);
           socket.destroy();
         };

@@ -1,7 +1,7 @@
 /** Implements the Kubernetes port over any transport, so that sockets and the simulator share paths and parsing. */
 import type { Clock } from '../base/system.ts';
 import { socketKey } from '../base/world.ts';
-import { unless } from './errors.ts';
+import { catchCodes } from './errors.ts';
 import { createExchange, readList } from './exchange.ts';
 import { leaseCalls, type LeaseServer } from './leases.ts';
 import { objectCalls } from './object-calls.ts';
@@ -106,7 +106,7 @@ function reads(
 
 /** Returns `otherwise` if the object does not exist or its kind is not served. */
 function unlessAbsent<T, U>(answer: Promise<T>, otherwise: U): Promise<T | U> {
-  return unless(['not-found'], answer, otherwise);
+  return catchCodes(['not-found'], answer, otherwise);
 }
 
 function fieldsOf({ kind, reason }: EventQuery): string {

@@ -9,22 +9,22 @@ import { LeaseLock } from '../kubernetes/lease-lock.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
 import { holderText, isRunOf } from '../observe/facts/holder.ts';
 import type { Observation } from '../observe/facts/observation.ts';
-import { balancerLook } from '../observe/observer/balancer.ts';
-import { manifestsLook, missingObjectsLook } from '../observe/observer/bootstrap-manifests.ts';
-import { bundleLook } from '../observe/observer/bundle.ts';
+import { balancerPass } from '../observe/observer/balancer.ts';
+import { manifestsObservationPass, missingObjectsPass } from '../observe/observer/bootstrap-manifests.ts';
+import { bundlePass } from '../observe/observer/bundle.ts';
 import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
-import { cniInGitLook, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
-import { endpointLook } from '../observe/observer/existing-etcd.ts';
-import { formerSettingsLook } from '../observe/observer/former-settings.ts';
-import { withLooks } from '../observe/observer/further-looks.ts';
+import { cniInGitPass, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
+import { endpointPass } from '../observe/observer/existing-etcd.ts';
+import { formerSettingsPass } from '../observe/observer/former-settings.ts';
+import { withPasses } from '../observe/observer/further-looks.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
 import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
-import { otherMachinesLook } from '../observe/observer/other-machines.ts';
-import { platformLook } from '../observe/observer/platform.ts';
-import { powerLook } from '../observe/observer/power-look.ts';
-import { removedObjectsLook } from '../observe/observer/removed-objects.ts';
-import { separateEtcdsLook } from '../observe/observer/separate-etcds.ts';
-import { suspendedBudgetsLook } from '../observe/observer/suspended-budgets.ts';
+import { otherMachinesPass } from '../observe/observer/other-machines.ts';
+import { platformPass } from '../observe/observer/platform.ts';
+import { powerObservationPass } from '../observe/observer/power-look.ts';
+import { removedObjectsPass } from '../observe/observer/removed-objects.ts';
+import { separateEtcdsPass } from '../observe/observer/separate-etcds.ts';
+import { suspendedBudgetsPass } from '../observe/observer/suspended-budgets.ts';
 import type { PowerOf } from '../providers/power/machines.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Journal } from '../store/journal.ts';
@@ -42,7 +42,7 @@ import type { EventSink } from './core/engine/event.ts';
 import { recordApplied } from './core/engine/record-applied.ts';
 import { RunLease } from './core/engine/run-lease.ts';
 import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusParts } from './core/engine/status.ts';
-import { restUntilNews, type Rest } from './core/engine/wait-for-change.ts';
+import { waitForChange, type PollPause } from './core/engine/wait-for-change.ts';
 import type { Plan } from './core/plan/plan.ts';
 import { reportGuard, type BundleGuard } from './core/runner/bundle-guard.ts';
 import type { Operation, Reading, RunParts, RunRequest, RunResult } from './core/runner/operation.ts';
@@ -121,7 +121,7 @@ export interface Lifecycle {
 }
 
 /** Debounce delay after a change event, since each one causes an observation of the whole cluster. */
-const GATHER_MS = 1_000;
+const DEBOUNCE_MS = 1_000;
 
 export function createLifecycle(parts: LifecycleParts): Lifecycle {
   const consents = new GivenConsents(parts.confirmed ?? [], parts.cluster.nodes);
@@ -133,7 +133,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
   const lease = new RunLease({
     cluster: parts.cluster.name,
     clock: parts.clock,
-    lock: leaseOf(parts, observer),
+    lock: createLeaseLock(parts, observer),
     report: (message) => emit({ kind: 'step-progress', message }),
   });
   const plain = runPartsOf(parts, observer, emit, consents);
@@ -169,7 +169,7 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runParts.rendered, signal),
     seenAddons: (observation) => seenAddons(parts.cluster, observation, parts.digest),
     keptSecrets: async (signal) => readKept(runParts, (await plan({}, signal)).observation, signal),
-    rest: (pauseMs, signal) => restUntilNews(parts.clock, restOf(parts, observer, pauseMs), signal),
+    rest: (pauseMs, signal) => waitForChange(parts.clock, pollPauseFor(parts, observer, pauseMs), signal),
     sessions: {
       async talos(node, signal) {
         const connection = await observer.reach.reach(node, 'quick', signal);
@@ -189,7 +189,10 @@ function bound(operation: Operation): Operation {
   return { ...operation, plan: (input, facts) => bindPlan(operation.plan(input, facts)) };
 }
 
-function leaseOf({ clock, cluster, journal, owner, runId }: LifecycleParts, { kubernetes }: LiveObserver): LeaseLock {
+function createLeaseLock(
+  { clock, cluster, journal, owner, runId }: LifecycleParts,
+  { kubernetes }: LiveObserver,
+): LeaseLock {
   return new LeaseLock({
     clock,
     session: () => kubernetes.session(),
@@ -209,20 +212,20 @@ function openObserver(
   cniInGit: ReadCniInGit,
   addons?: AddonInstaller,
 ): LiveObserver {
-  return withLooks(createObserver(parts), [
-    bundleLook(parts),
-    powerLook(parts),
-    endpointLook(parts),
-    otherMachinesLook(parts),
-    separateEtcdsLook(parts),
-    platformLook({ ...parts, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
-    manifestsLook(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
-    missingObjectsLook(parts.cluster),
-    removedObjectsLook(parts.cluster),
-    formerSettingsLook(parts.prunes === true, parts.notes),
-    suspendedBudgetsLook(),
-    balancerLook(parts),
-    cniInGitLook(cniInGit),
+  return withPasses(createObserver(parts), [
+    bundlePass(parts),
+    powerObservationPass(parts),
+    endpointPass(parts),
+    otherMachinesPass(parts),
+    separateEtcdsPass(parts),
+    platformPass({ ...parts, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
+    manifestsObservationPass(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
+    missingObjectsPass(parts.cluster),
+    removedObjectsPass(parts.cluster),
+    formerSettingsPass(parts.prunes === true, parts.notes),
+    suspendedBudgetsPass(),
+    balancerPass(parts),
+    cniInGitPass(cniInGit),
   ]);
 }
 
@@ -316,9 +319,9 @@ function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, c
   };
 }
 
-function restOf({ cluster }: LifecycleParts, observer: LiveObserver, pauseMs: number): Rest {
+function pollPauseFor({ cluster }: LifecycleParts, observer: LiveObserver, pauseMs: number): PollPause {
   const news = observer.follow(cluster.nodes.map((node) => node.name));
-  return { pauseMs, gatherMs: Math.min(GATHER_MS, pauseMs), news };
+  return { pauseMs, gatherMs: Math.min(DEBOUNCE_MS, pauseMs), news };
 }
 
 /** Disables Node.js' listener leak warning, since every pending call listens to the run's one abort signal. */

@@ -65,9 +65,9 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
 }
 
 /** Adds the arguments that point to a config server (`http/kernel-arguments.ts`), unless the image already names one. */
-export function askingForConfig(target: BootTarget, config: readonly string[]): BootTarget {
+export function withConfigArguments(target: BootTarget, config: readonly string[]): BootTarget {
   const { image, node } = target;
-  const more = isToldOfConfig(image) ? config.filter((argument) => !argument.startsWith('talos.config')) : config;
+  const more = hasConfigUrl(image) ? config.filter((argument) => !argument.startsWith('talos.config')) : config;
   return { ...target, image: { ...image, args: bootArguments(withinLimit(node, [...image.args, ...more])) } };
 }
 
@@ -181,6 +181,6 @@ export function profileKey({ id, args }: NetbootImage): string {
 }
 
 /** Whether Talos asks a server for its config, instead of waiting for one in maintenance. */
-export function isToldOfConfig({ args }: NetbootImage): boolean {
+export function hasConfigUrl({ args }: NetbootImage): boolean {
   return args.some((argument) => keyOf(argument) === 'talos.config');
 }

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { wallClock } from '../base/system.ts';
-import { HeldFiles } from './http/held-files.ts';
+import { FileCache } from './http/held-files.ts';
 import { sendFile } from './http/served-file.ts';
 import { fileContent } from './tftp/content.ts';
 import { startTftpServer } from './tftp/server.ts';
@@ -23,7 +23,7 @@ writeFileSync(path, image);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 async function serve(sizeBytes = image.length) {
-  const held = new HeldFiles(wallClock);
+  const held = new FileCache(wallClock);
   const ends = new EventEmitter();
   const server = createServer((request, response) => {
     sendFile(request, response, { path, sizeBytes, tag: 'a' }, held).catch((reason: unknown) => {

@@ -6,7 +6,7 @@ import '../../test/support/seed.ts';
 import { runIpxe } from '../sim/firmware/ipxe.ts';
 import { answerDhcp } from './dhcp/answer.ts';
 import { answerFully } from './dhcp/full.ts';
-import { LeaseBook, numberOf } from './dhcp/leases.ts';
+import { LeaseBook, ipv4ToNumber } from './dhcp/leases.ts';
 import { OPTION, parseDhcpMessage, serializeDhcpMessage, type DhcpMessage } from './dhcp/message.ts';
 import { readMatchboxTree } from './existing/matchbox-tree.ts';
 import { parseRange } from './http/served-file.ts';
@@ -55,8 +55,8 @@ describe('DHCP', () => {
   // @proves S2-42
   test('with any requests in any order, no machine gets an address of another one', () => {
     const plan = {
-      from: numberOf('10.0.4.50'),
-      to: numberOf('10.0.4.52'),
+      from: ipv4ToNumber('10.0.4.50'),
+      to: ipv4ToNumber('10.0.4.52'),
       reserved: new Map([['00:23:24:00:00:01', { address: '10.0.4.51', name: 'cp-1' }]]),
       taken: new Set(['10.0.4.2']),
     };

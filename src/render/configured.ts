@@ -30,8 +30,8 @@ export function configFindings(cluster: Cluster): readonly Finding[] {
 
 /** Undefined when no config can be made from the file; `verifyNode` reports why, and where. */
 export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | undefined {
-  const { renderer, configs } = workOf(cluster);
-  if (!configs.has(node.name)) configs.set(node.name, made(renderer, node));
+  const { renderer, configs } = renderCacheFor(cluster);
+  if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));
   return configs.get(node.name);
 }
 
@@ -46,18 +46,18 @@ export function asConfigured(cluster: Cluster): Cluster {
   const own = cluster.network.cni.kind === 'none' && cni.kind === 'none' ? cluster.network.cni : cni;
   const network = { ...cluster.network, cni: own, kubeProxy, pods, services, ...(vip !== undefined && { vip }) };
   const configured = { ...cluster, network };
-  known.set(configured, workOf(cluster));
+  known.set(configured, renderCacheFor(cluster));
   return configured;
 }
 
-interface Work {
+interface RenderCache {
   readonly renderer: Renderer;
   readonly configs: Map<string, EffectiveConfig | undefined>;
 }
 
-const known = new WeakMap<Cluster, Work>();
+const known = new WeakMap<Cluster, RenderCache>();
 
-function workOf(cluster: Cluster): Work {
+function renderCacheFor(cluster: Cluster): RenderCache {
   const before = known.get(cluster);
   if (before !== undefined) return before;
   const renderer = createRenderer({ cluster, bundle: NO_SECRETS, features: samplesFor(cluster) });
@@ -66,7 +66,7 @@ function workOf(cluster: Cluster): Work {
   return work;
 }
 
-function made(renderer: Renderer, node: NodeSpec): EffectiveConfig | undefined {
+function tryRender(renderer: Renderer, node: NodeSpec): EffectiveConfig | undefined {
   const installer = node.image.installer ?? `ghcr.io/siderolabs/installer:${node.talos}`;
   try {
     return renderer.render(node, { installer, modules: [], sysctls: {} }).effective;

@@ -5,7 +5,7 @@ import { shellWord } from '../base/shell-word.ts';
 
 export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): string {
   const [first] = controlPlanes(cluster);
-  const endpoints = controlPlanes(cluster).map(placeOf);
+  const endpoints = controlPlanes(cluster).map(addressOrName);
   const start =
     first === undefined
       ? []
@@ -13,7 +13,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
           '',
           'A cluster that does not run yet is started once, on one control plane:',
           '',
-          code(`talosctl bootstrap -n ${placeOf(first)}`),
+          code(`talosctl bootstrap -n ${addressOrName(first)}`),
         ];
   return [
     `# ${cluster.name}`,
@@ -32,7 +32,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
     '',
     'To a machine that runs (`--insecure` to one that waits in maintenance mode):',
     '',
-    code(...nodes.map((node) => `talosctl apply-config -n ${placeOf(node)} -f ${node.name}.yaml`)),
+    code(...nodes.map((node) => `talosctl apply-config -n ${addressOrName(node)} -f ${node.name}.yaml`)),
     ...start,
     '',
     'Upgrades take the installer image from each config:',
@@ -42,7 +42,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
   ].join('\n');
 }
 
-function placeOf(node: NodeSpec): string {
+function addressOrName(node: NodeSpec): string {
   return wantedIp(node) ?? node.name;
 }
 

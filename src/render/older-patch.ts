@@ -24,7 +24,7 @@ export interface MovedField {
 /** Decides whether to write a field as a document, if Talos accepts both formats. Undefined treats the field like the rest of its patch. */
 export type FormChoice = (field: MovedField) => boolean | undefined;
 
-interface NewWords {
+interface MigratedPatch {
   readonly text: string;
   readonly fields: readonly MovedField[];
   /** Paths of the fields that lose data when migrated to documents. */
@@ -34,7 +34,7 @@ interface NewWords {
 export class OlderPatches {
   readonly #talos: string;
   readonly #context: WriteContext;
-  readonly #known = new Map<string, NewWords>();
+  readonly #known = new Map<string, MigratedPatch>();
 
   constructor(talos: string, context: WriteContext) {
     this.#context = context;
@@ -85,17 +85,17 @@ export class OlderPatches {
     return all.trim() === '' ? undefined : all;
   }
 
-  #read(text: string, except: readonly string[]): NewWords {
+  #read(text: string, except: readonly string[]): MigratedPatch {
     const key = `${except.join(' ')}\n${text}`;
     const known = this.#known.get(key);
     if (known !== undefined) return known;
-    const words = newWords(text, this.#talos, except);
+    const words = migratePatch(text, this.#talos, except);
     this.#known.set(key, words);
     return words;
   }
 }
 
-function newWords(text: string, talos: string, except: readonly string[]): NewWords {
+function migratePatch(text: string, talos: string, except: readonly string[]): MigratedPatch {
   try {
     const {
       text: newer,

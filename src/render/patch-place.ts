@@ -4,7 +4,7 @@ import type { TalosMinor } from '../catalog/versions.ts';
 import type { Patch } from '../spec/model.ts';
 import type { TextPosition } from '../talos/documents/finding.ts';
 import { positionAt } from '../talos/documents/position.ts';
-import { followed, type YamlNode } from '../talos/yaml/node.ts';
+import { resolveAlias, type YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
 
 type Path = readonly (string | number)[];
@@ -16,7 +16,7 @@ export interface PatchedDocument {
 }
 
 /** Locates the value by path for inline YAML in the cluster file, and by line for a text or file patch. */
-export function placeInPatch(
+export function positionInPatch(
   { origin: { where }, written }: Patch,
   path: Path,
   position?: TextPosition,
@@ -28,7 +28,7 @@ export function placeInPatch(
 }
 
 /** Returns a position lookup that parses the patch once, on first use. */
-export function placesIn(
+export function createPatchLocator(
   patch: Patch,
   minor: TalosMinor,
 ): (document: PatchedDocument, path: Path) => SourcePosition | undefined {
@@ -37,15 +37,15 @@ export function placesIn(
     // Positions in lists are those of the merged config, not of the patch.
     const list = path.findIndex((step) => typeof step === 'number');
     const keys = list < 0 ? path : path.slice(0, list);
-    if (patch.written !== undefined) return placeInPatch(patch, keys);
+    if (patch.written !== undefined) return positionInPatch(patch, keys);
     roots ??= parseDocuments(patch.text, minor);
-    const root = roots.find((one) => isOf(one, document));
-    return placeInPatch(patch, keys, root === undefined ? undefined : positionAt(root, keys));
+    const root = roots.find((one) => matchesDocument(one, document));
+    return positionInPatch(patch, keys, root === undefined ? undefined : positionAt(root, keys));
   };
 }
 
-function isOf(root: YamlNode, { kind, name }: PatchedDocument): boolean {
-  const target = followed(root);
+function matchesDocument(root: YamlNode, { kind, name }: PatchedDocument): boolean {
+  const target = resolveAlias(root);
   if (target.kind !== 'map') return false;
   const said = (word: string): string | undefined => {
     const value = target.entries.find(({ key }) => key.kind === 'scalar' && key.text === word)?.value;

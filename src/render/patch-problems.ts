@@ -4,7 +4,7 @@ import type { Finding } from '../spec/finding.ts';
 import type { NodeSpec, Patch } from '../spec/model.ts';
 import { decodeDocuments } from '../talos/documents/decode.ts';
 import { pathText } from '../talos/documents/finding.ts';
-import { placeInPatch } from './patch-place.ts';
+import { positionInPatch } from './patch-place.ts';
 
 /** Returns nothing if the patch is valid, or is invalid for a reason other than its keys. */
 export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding[] {
@@ -12,7 +12,7 @@ export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding
     const key = problem.path.at(-1);
     // `$patch: delete` is a patch directive, not a document key.
     if (typeof key !== 'string' || key.startsWith('$')) return [];
-    const where = placeInPatch(patch, problem.path, problem.position);
+    const where = positionInPatch(patch, problem.path, problem.position);
     return [
       {
         ...byRule('patch-unknown-key'),

@@ -12,8 +12,8 @@ import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { renderFragments } from './fragments.ts';
 import { layersOf, type RenderInput } from './layers.ts';
 import { OlderPatches } from './older-patch.ts';
-import { placesIn } from './patch-place.ts';
-import { atPatch } from './renderer.ts';
+import { createPatchLocator } from './patch-place.ts';
+import { withPatchErrors } from './renderer.ts';
 
 export type ConfigLayer =
   /** The config that Talos' own generator makes for that version. */
@@ -51,7 +51,7 @@ interface Snapshot {
   readonly layer: ConfigLayer;
   readonly documents: readonly Document[];
   /** Finds a value's source position. Set only for patch layers. */
-  readonly placeOf?: ReturnType<typeof placesIn>;
+  readonly placeOf?: ReturnType<typeof createPatchLocator>;
 }
 
 /**
@@ -94,13 +94,13 @@ export function replay(input: RenderInput): Replay {
   }
   const older = new OlderPatches(node.talos, patcher.context);
   for (const patch of layers.patches) {
-    const { documents } = atPatch(patch, node, () => {
+    const { documents } = withPatchErrors(patch, node, () => {
       const text = older.inWordsOf(patch.text, node, typed);
       return text === undefined
         ? { documents: typed }
         : patcher.apply(etcdFormForPatch(typed, text, node.talos), patcher.load(text));
     });
-    lay({ kind: 'patch', origin: patch.origin }, documents, placesIn(patch, layers.minor));
+    lay({ kind: 'patch', origin: patch.origin }, documents, createPatchLocator(patch, layers.minor));
   }
   return { snapshots };
 }
@@ -125,13 +125,13 @@ function traceOf(
     const found = valueAt(documents.find((candidate) => isNamed(candidate, document))?.value, path);
     // Talos may write or omit an empty field, so treat both as unset.
     const value = isEmpty(found) ? undefined : found;
-    if (!isSame(before, value)) trace.push({ layer: placed(layer, placeOf?.(document, path)), value });
+    if (!isSame(before, value)) trace.push({ layer: withSourcePosition(layer, placeOf?.(document, path)), value });
     before = value;
   }
   return trace;
 }
 
-function placed(layer: ConfigLayer, where: SourcePosition | undefined): ConfigLayer {
+function withSourcePosition(layer: ConfigLayer, where: SourcePosition | undefined): ConfigLayer {
   return layer.kind === 'patch' && where !== undefined ? { ...layer, origin: { ...layer.origin, where } } : layer;
 }
 

@@ -26,7 +26,7 @@ import type { LegacyField } from './legacy-fields.ts';
 import { unknownPatchKeys } from './patch-problems.ts';
 import { OlderPatches, type FormChoice } from './older-patch.ts';
 import type { Fragment, Setting } from './setting.ts';
-import { atSetting } from './setting-problems.ts';
+import { withSettingErrors } from './setting-problems.ts';
 import type { NodeImage } from './settings/hardware.ts';
 
 export interface RenderedNode {
@@ -86,7 +86,7 @@ export function createRenderer(input: RendererInput): Renderer {
 }
 
 /** Size limit of the fragment cache, which would otherwise fill up with fragments used by a single node. */
-const MOST_FRAGMENTS = 512;
+const MAX_CACHED_FRAGMENTS = 512;
 
 /** Renders the nodes of one Talos version. */
 class TalosRenderer {
@@ -120,21 +120,22 @@ class TalosRenderer {
     const settings = settingsOf({ ...this.#input, node, image, hasHeldBack, legacyFields }, context.minor);
     let typed = patcher.lay(
       this.#base(node),
-      settings.map((setting) => atSetting(this.#input.cluster, node, setting, () => this.#composed(setting))),
+      settings.map((setting) => withSettingErrors(this.#input.cluster, node, setting, () => this.#composed(setting))),
     );
     const warnings: string[] = [];
     const steps: Step[] = [{ source: 'the keys of this file', documents: typed }];
     for (const patch of node.patches) {
-      const patched = atPatch(patch, node, () => {
+      const patched = withPatchErrors(patch, node, () => {
         const text = this.#older.inWordsOf(filledPatch(patch.text, this.#variables), node, typed, asDocument);
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loaded(text, patch);
-        if (loaded.kind === 'json' && typed.length > 1) throw severalDocuments(this.#base(node), steps, node.talos);
+        if (loaded.kind === 'json' && typed.length > 1)
+          throw multiDocumentPatchError(this.#base(node), steps, node.talos);
         return patcher.apply(etcdFormForPatch(typed, text, node.talos), loaded);
       });
       typed = patched.documents;
       steps.push({ source: patch, documents: typed });
-      warnings.push(...patched.warnings.map(({ message }) => placed(patch, message)));
+      warnings.push(...patched.warnings.map(({ message }) => prefixWithPosition(patch, message)));
     }
     const all = finalEtcdForm(typed, node.talos);
     const writing = { ...context, forms: this.#forms };
@@ -192,7 +193,7 @@ class TalosRenderer {
     const known = this.#fragments.get(key);
     if (known !== undefined) return known;
     const patch = this.#patcher.compose(fragments);
-    if (this.#fragments.size >= MOST_FRAGMENTS) return patch;
+    if (this.#fragments.size >= MAX_CACHED_FRAGMENTS) return patch;
     if (patch.kind === 'strategic') this.#share(patch.parts);
     this.#fragments.set(key, patch);
     return patch;
@@ -210,11 +211,12 @@ interface Step {
 }
 
 /** The error for a JSON patch on a multi-document config. It names each document's source, because earlier steps may have added documents. */
-function severalDocuments(base: readonly ConfigDocument[], steps: readonly Step[], talos: string): IchorError {
+function multiDocumentPatchError(base: readonly ConfigDocument[], steps: readonly Step[], talos: string): IchorError {
   const brought = new Map(base.map(({ documentKind }) => [documentKind, 'Talos itself']));
   for (const { source, documents } of steps)
     for (const { documentKind } of documents)
-      if (!brought.has(documentKind)) brought.set(documentKind, typeof source === 'string' ? source : placeOf(source));
+      if (!brought.has(documentKind))
+        brought.set(documentKind, typeof source === 'string' ? source : describePatch(source));
   const documents = steps.at(-1)?.documents ?? base;
   const others = [...new Set(documents.map(({ documentKind }) => documentKind))].slice(1);
   const sources = [...new Set(others.map((kind) => brought.get(kind) ?? 'an earlier patch'))];
@@ -234,16 +236,16 @@ function textOf(fragments: Setting['fragments']): string {
     return JSON.stringify(fragments);
   } catch {
     // Only bigints make the first attempt throw. Always passing a replacer would be ten times as slow.
-    return JSON.stringify(fragments, numbersApart);
+    return JSON.stringify(fragments, bigintReplacer);
   }
 }
 
-function numbersApart(_key: string, value: unknown): unknown {
+function bigintReplacer(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' ? { bigint: String(value) } : value;
 }
 
 /** Runs `step` for a user patch, and adds the patch's position and the node to any error. */
-export function atPatch<Result>(patch: Patch, node: NodeSpec, step: () => Result): Result {
+export function withPatchErrors<Result>(patch: Patch, node: NodeSpec, step: () => Result): Result {
   const { where } = patch.origin;
   try {
     return step();
@@ -263,10 +265,10 @@ export function atPatch<Result>(patch: Patch, node: NodeSpec, step: () => Result
   }
 }
 
-function placeOf({ origin: { where } }: Patch): string {
+function describePatch({ origin: { where } }: Patch): string {
   return where === undefined ? 'an earlier patch' : `the patch at ${where.file}:${where.line}`;
 }
 
-function placed({ origin: { where } }: Patch, message: string): string {
+function prefixWithPosition({ origin: { where } }: Patch, message: string): string {
   return where === undefined ? message : `${where.file}:${where.line}:${where.column}: ${message}`;
 }

@@ -11,7 +11,7 @@ type Path = readonly (string | number)[];
 const PARTS = [[], ['bond'], ['bridge'], ['wireguard']];
 
 /** Maps keys used by other network tools to their equivalents here. */
-const MEANT: Readonly<Record<string, string>> = {
+const KEY_SUGGESTIONS: Readonly<Record<string, string>> = {
   id: 'vlanId',
   vlan: 'vlanId',
   tag: 'vlanId',
@@ -27,7 +27,12 @@ const MEANT: Readonly<Record<string, string>> = {
   gateway4: 'routes: [{ gateway: … }]',
 };
 
-export function atSetting<Result>(cluster: Cluster, node: NodeSpec, setting: Setting, step: () => Result): Result {
+export function withSettingErrors<Result>(
+  cluster: Cluster,
+  node: NodeSpec,
+  setting: Setting,
+  step: () => Result,
+): Result {
   try {
     return step();
   } catch (reason) {
@@ -43,7 +48,7 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
   if (problem === undefined) return undefined;
   const where = placeInLinks(cluster, node, problem.path) ?? cluster.originOf(from)?.where;
   const key = String(problem.path.at(-1));
-  const hint = Object.hasOwn(MEANT, key) ? `Write \`${MEANT[key]}\`.` : problem.hint;
+  const hint = Object.hasOwn(KEY_SUGGESTIONS, key) ? `Write \`${KEY_SUGGESTIONS[key]}\`.` : problem.hint;
   return new IchorError('invalid-input', `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key there`, {
     ...(hint !== undefined && { hint }),
     ...(where !== undefined && { where }),

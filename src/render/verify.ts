@@ -20,14 +20,14 @@ type Path = readonly (string | number)[];
 export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly Finding[] {
   const { node } = input;
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: modeOf(node.platform) });
-  const places = new Places(input);
+  const places = new SourceLocator(input);
   const doubts = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
   const told = (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: RuleId): readonly Finding[] =>
     findings.map((finding) => ({
       severity,
       rule,
       node: node.name,
-      ...sentence(finding, input),
+      ...messageAndHint(finding, input),
       ...places.of(finding),
     }));
   return [
@@ -44,10 +44,10 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
 
 /** Runs only the placeholder check of `verifyNode`, which is very cheap if there are no placeholders. */
 export function unfilledValues(input: RenderInput, rendered: RenderedNode): readonly Finding[] {
-  return unfilledOf(input, rendered, new Places(input));
+  return unfilledOf(input, rendered, new SourceLocator(input));
 }
 
-function unfilledOf({ cluster, node }: RenderInput, rendered: RenderedNode, places: Places): readonly Finding[] {
+function unfilledOf({ cluster, node }: RenderInput, rendered: RenderedNode, places: SourceLocator): readonly Finding[] {
   if (!mayBeUnfilled(rendered.config)) return [];
   return rendered.documents.flatMap((document) =>
     unfilledIn(document.value, cluster.literal).map((one) =>
@@ -64,7 +64,7 @@ function modeOf(platform: string): ValidationMode {
 const EXTRA_MOUNTS =
   ' `extraMounts` has none: to keep it, add the patch `{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }`.';
 
-function sentence(
+function messageAndHint(
   { document, path, message, hint, clash }: ConfigFinding,
   { node }: RenderInput,
 ): Pick<Finding, 'message' | 'hint'> {
@@ -86,7 +86,7 @@ function nameOf({ kind, name }: Document): DocumentName {
 }
 
 /** Finds where a value was set; the layers are replayed only when there is a finding. */
-class Places {
+class SourceLocator {
   readonly #input: RenderInput;
   #replay: Replay | undefined;
 

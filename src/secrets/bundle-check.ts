@@ -40,7 +40,7 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
  * Throws on the problems that `talosctl gen config --with-secrets` rejects (`Bundle.Validate`). Mismatched keys and secrets of the wrong size
  * pass.
  */
-export function refuseAsTalos(bundle: SecretsBundle, file: string): void {
+export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string): void {
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = bundle.secrets;
   const hasOne = (secretbox === undefined) !== (aescbc === undefined);
   const [problem] = checkBundle(bundle, {}).filter(
@@ -93,7 +93,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
 }
 
 /** talosctl does not check this key, but the API server cannot start if it is damaged. */
-export function refuseServiceAccountKey(bundle: SecretsBundle, file: string): void {
+export function assertValidServiceAccountKey(bundle: SecretsBundle, file: string): void {
   const [problem] = checkServiceAccount(bundle);
   if (problem === undefined) return;
   throw new IchorError('invalid-input', `${file}: ${problem.path}: ${problem.message}`, {

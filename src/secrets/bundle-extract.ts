@@ -38,7 +38,7 @@ export function bundleFromMachineConfig(text: string, file: string): Extraction 
   takeLegacy(legacy, put);
   for (const document of documents)
     if (typeof document['kind'] === 'string') takeDocument(document['kind'], document, put);
-  const missing = PLACES.filter((place) => !found.has(place));
+  const missing = REQUIRED_FIELDS.filter((place) => !found.has(place));
   if (!found.has('secrets.secretboxencryptionsecret') && !found.has('secrets.aescbcencryptionsecret')) {
     missing.push('secrets.secretboxencryptionsecret');
   }
@@ -117,7 +117,7 @@ export function bundleFromTerraform(text: string, file: string): SecretsBundle {
   return parseBundle(JSON.stringify(bundle), file);
 }
 
-const PLACES = [
+const REQUIRED_FIELDS = [
   'cluster.id',
   'cluster.secret',
   'secrets.bootstraptoken',

@@ -8,7 +8,7 @@ import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decryptAge } from './age.ts';
 import { type Identities } from './identities.ts';
 import { checkBundle } from './bundle-check.ts';
-import { beginBundle, parseBundle, renderBundle, type GrowingBundle } from './bundle.ts';
+import { beginBundle, parseBundle, renderBundle, type PendingBundle } from './bundle.ts';
 import { createPrivateFile, isOpenToOthers, readOptionalFile } from './private-file.ts';
 import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
@@ -98,7 +98,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
       warnings: [],
     };
   }
-  const filled = filledFrom(options.env ?? {}, text, path);
+  const filled = substituteEnv(options.env ?? {}, text, path);
   const bundle = parseBundle(
     hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
     path,
@@ -110,7 +110,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
 }
 
 /** talhelper takes `${NAME}` in its secrets from the environment, where a password manager puts them for one run. */
-function filledFrom(env: Readonly<Record<string, string | undefined>>, text: string, path: string): string {
+function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: string, path: string): string {
   const names = [...new Set([...text.matchAll(/\$\{(\w+)\}/g)].map(([, name = '']) => name))];
   const missing = names.filter((name) => (env[name] ?? '') === '');
   if (missing.length > 0)
@@ -127,7 +127,7 @@ function filledFrom(env: Readonly<Record<string, string | undefined>>, text: str
 /** A bundle that is not on the disk yet: if it is never used, no file is left that looks like a cluster's keys. */
 export interface BundleDraft {
   /** `whole` rejects if the bundle cannot be encrypted as requested. */
-  readonly bundle: GrowingBundle;
+  readonly bundle: PendingBundle;
   /** Writes the bundle. Throws `refused` if the file exists by now. */
   readonly keep: () => Promise<LoadedBundle>;
 }

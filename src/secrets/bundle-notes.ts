@@ -17,7 +17,7 @@ import {
 const VERSION = 1;
 
 /** The path of each secret in a bundle. A CA also has `crt` next to its `key`. */
-export const PLACES: Readonly<Record<SecretName, readonly string[]>> = {
+export const SECRET_PATHS: Readonly<Record<SecretName, readonly string[]>> = {
   'talos-ca': ['certs', 'os', 'key'],
   'trustd-token': ['trustdinfo', 'token'],
   'etcd-ca': ['certs', 'etcd', 'key'],
@@ -29,14 +29,14 @@ export const PLACES: Readonly<Record<SecretName, readonly string[]>> = {
   'cluster-secret': ['cluster', 'secret'],
 };
 
-function certificatePlace(name: SecretName): readonly string[] {
-  return [...PLACES[name].slice(0, -1), 'crt'];
+function certificatePath(name: SecretName): readonly string[] {
+  return [...SECRET_PATHS[name].slice(0, -1), 'crt'];
 }
 
 /** `tree` has the shape of a bundle. */
 export function secretIn(tree: unknown, name: SecretName): SecretValue | undefined {
-  const key = textAt(tree, ...PLACES[name]);
-  return key === undefined ? undefined : { key, ...optional('crt', textAt(tree, ...certificatePlace(name))) };
+  const key = textAt(tree, ...SECRET_PATHS[name]);
+  return key === undefined ? undefined : { key, ...optional('crt', textAt(tree, ...certificatePath(name))) };
 }
 
 export function parseNotes(value: unknown, file: string): BundleNotes | undefined {
@@ -90,8 +90,8 @@ export function renderNotes({ rotation, secretsKeyName, retired = [], digestKey 
   put(['rotation', 'of'], rotation?.request);
   put(['rotation', 'skipped'], rotation?.skipped?.join() || undefined);
   for (const name of SECRET_NAMES) {
-    put(['rotation', 'next', ...certificatePlace(name)], rotation?.next[name]?.crt);
-    put(['rotation', 'next', ...PLACES[name]], rotation?.next[name]?.key);
+    put(['rotation', 'next', ...certificatePath(name)], rotation?.next[name]?.crt);
+    put(['rotation', 'next', ...SECRET_PATHS[name]], rotation?.next[name]?.key);
   }
   put(['secretboxname'], secretsKeyName);
   for (const { name, provider, secret, until } of retired) {

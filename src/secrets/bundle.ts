@@ -30,7 +30,7 @@ export interface GenerateBundleOptions {
  * A bundle that is still being generated. Its RSA service-account key takes seconds on a background thread, and other work can start without
  * it.
  */
-export interface GrowingBundle {
+export interface PendingBundle {
   /** The bundle with a placeholder service-account key. Never send it to a machine. */
   readonly draft: SecretsBundle;
   readonly whole: Promise<SecretsBundle>;
@@ -40,7 +40,7 @@ export async function generateBundle(options: GenerateBundleOptions): Promise<Se
   return (await beginBundle(options)).whole;
 }
 
-export async function beginBundle(options: GenerateBundleOptions): Promise<GrowingBundle> {
+export async function beginBundle(options: GenerateBundleOptions): Promise<PendingBundle> {
   const { random, now } = options;
   const contract = bundleContract(options.talos);
   const given = options.certs ?? {};

@@ -7,7 +7,7 @@ import { isProcessAlive, tryFileLock, type LockOwner } from '../base/file-lock.t
 import { wallClock, monotonic, sleep } from '../base/system.ts';
 
 /** `work` reads the file and replaces it. */
-export async function changeAlone<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
+export async function withFileEditLock<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
   const release = await lockBeside(await realpath(path).catch(() => path));
   try {
     return await work();
@@ -17,7 +17,7 @@ export async function changeAlone<Result>(path: string, work: () => Promise<Resu
 }
 
 const LONGEST_WAIT_MS = 10_000;
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 /** Returns undefined if the lock cannot be acquired. The change then goes ahead unlocked instead of failing. */
 async function lockBeside(path: string): Promise<(() => Promise<void>) | undefined> {
@@ -34,7 +34,7 @@ async function lockBeside(path: string): Promise<(() => Promise<void>) | undefin
       // `refused` means contention, so retry. Any other error means that the folder is missing or not writable.
       if (!(reason instanceof IchorError && reason.code === 'refused')) return undefined;
     }
-    await sleep(clock, LOOK_MS);
+    await sleep(clock, POLL_INTERVAL_MS);
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 /** Merges entries into the user's talosconfig and kubeconfig, and rewrites the files atomically with mode 0600. */
 import { dirname } from 'node:path';
-import { changeAlone } from './change-alone.ts';
+import { withFileEditLock } from './change-alone.ts';
 import { createPrivateFile, ensurePrivateFolder, readOptionalFile, replacePrivateFile } from './private-file.ts';
 import {
   hasKubeconfigEntry,
@@ -40,7 +40,7 @@ export type MergeFileOptions = Omit<MergeOptions, 'file'> & {
 
 export function mergeTalosconfigFile(context: TalosContext, options: MergeFileOptions): Promise<MergedFile> {
   const { path } = options;
-  return changeAlone(path, () =>
+  return withFileEditLock(path, () =>
     mergeFile(options, {
       next: context,
       previousIn: (existing, name) => parseTalosconfig(existing, path).contexts.get(name),
@@ -65,7 +65,7 @@ export async function mergeKubeconfigFile(
  * context go into the first file that exists, or the last file if none does.
  */
 export function mergeKubeconfigFiles(entry: KubeconfigEntry, options: KubeconfigFiles): Promise<MergedFile> {
-  return changeAlone(options.paths.at(-1) ?? '', () => mergeIntoFiles(entry, options));
+  return withFileEditLock(options.paths.at(-1) ?? '', () => mergeIntoFiles(entry, options));
 }
 
 type KubeconfigFiles = Omit<MergeFileOptions, 'name' | 'path'> & { readonly paths: readonly string[] };

@@ -4,11 +4,11 @@
  */
 import { extname } from 'node:path';
 import { IchorError } from '../base/errors.ts';
-import { whyFile } from '../base/file-trouble.ts';
+import { describeFileError } from '../base/file-trouble.ts';
 import { decodeText, readFileBytes } from '../base/text-file.ts';
 import type { Random } from '../base/system.ts';
 import { decryptAge, encryptAge, isAgeFile } from './age.ts';
-import { changeAlone } from './change-alone.ts';
+import { withFileEditLock } from './change-alone.ts';
 import { type Identities } from './identities.ts';
 import { readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
@@ -159,7 +159,7 @@ async function changeOpened<Result>(
 ): Promise<Result> {
   readBytes(path);
   const keys = await identities();
-  return changeAlone(path, () => change(keys));
+  return withFileEditLock(path, () => change(keys));
 }
 
 async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption> {
@@ -184,7 +184,7 @@ function readBytes(path: string): Uint8Array {
     return readFileBytes(path);
   } catch (cause) {
     if (cause instanceof IchorError) throw cause;
-    throw new IchorError('not-found', `${path} cannot be read: ${whyFile(cause)}`, { cause });
+    throw new IchorError('not-found', `${path} cannot be read: ${describeFileError(cause)}`, { cause });
   }
 }
 

@@ -71,7 +71,7 @@ async function lookIn({ name, read }: KeySource): Promise<Found> {
   if (text === undefined) return { keys: [], told: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };
   const { keys: written, others: unusable } = parseIdentities(text);
   const keys: string[] = [];
-  for (const key of written) if (await isWhole(key)) keys.push(key);
+  for (const key of written) if (await hasValidChecksum(key)) keys.push(key);
   const others = keys.length === written.length ? unusable : [...new Set([...unusable, DAMAGED])];
   const count = keys.length === 0 ? 'no key' : counted(keys.length, 'key');
   return { keys, told: `${name} (${[count, ...others].join(', ')})` };
@@ -80,7 +80,7 @@ async function lookIn({ name, read }: KeySource): Promise<Found> {
 const DAMAGED = 'a damaged key';
 
 /** Verifies the key's checksum. A miscopied key would otherwise make a good file look damaged. */
-async function isWhole(key: string): Promise<boolean> {
+async function hasValidChecksum(key: string): Promise<boolean> {
   try {
     await recipientOf(key);
     return true;

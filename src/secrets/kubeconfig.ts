@@ -13,7 +13,7 @@ import { goScalar } from './go-scalar.ts';
 import { openForMerge, renderMerged } from './merged-yaml.ts';
 import {
   isSameAuthority,
-  placeFor,
+  chooseContextName,
   requireHome,
   type AuthorityState,
   type ClientCredential,
@@ -112,7 +112,7 @@ export function mergeKubeconfig(
       return 'absent';
     return typeof present === 'string' && isSameAuthority(decodePem(present), decodePem(entry.ca)) ? 'same' : 'other';
   };
-  const { name, change } = placeFor({ ...options, name: entry.clusterName }, stateOf);
+  const { name, change } = chooseContextName({ ...options, name: entry.clusterName }, stateOf);
   const user = `admin@${name}`;
   const put = (list: Items, key: string, title: string, fields: Readonly<Record<string, string>>): void => {
     const present = change === 'renewed' ? named(list, title) : undefined;

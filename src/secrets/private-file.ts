@@ -1,7 +1,7 @@
 /** Files that hold secrets: mode 0600, written whole or not at all. */
 import { lstatSync } from 'node:fs';
 import { IchorError } from '../base/errors.ts';
-import { whyFile } from '../base/file-trouble.ts';
+import { describeFileError } from '../base/file-trouble.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
 import { createFile, makeFolder, replaceFile } from '../base/written-file.ts';
 
@@ -13,7 +13,7 @@ export async function readOptionalFile(path: string): Promise<string | undefined
     return readTextFileIfThere(path);
   } catch (cause) {
     if (cause instanceof IchorError) throw cause;
-    throw new IchorError('invalid-input', `${path} cannot be read: ${whyFile(cause)}`, { cause });
+    throw new IchorError('invalid-input', `${path} cannot be read: ${describeFileError(cause)}`, { cause });
   }
 }
 

@@ -5,7 +5,7 @@ import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { encryptAge } from './age.ts';
 import { loadBundleThatExists, type LoadBundleOptions } from './bundle-file.ts';
 import { renderBundle } from './bundle.ts';
-import { changeAlone } from './change-alone.ts';
+import { withFileEditLock } from './change-alone.ts';
 import { readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
@@ -21,7 +21,7 @@ export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
 /** Refuses if the file no longer holds `before`, so that secrets written by someone else are not lost. */
 export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after: SecretsBundle): Promise<void> {
   const { path } = file;
-  return changeAlone(path, async () => {
+  return withFileEditLock(path, async () => {
     const { bundle } = await loadBundleThatExists(file);
     if (renderBundle(bundle) === renderBundle(after)) return;
     if (renderBundle(bundle) !== renderBundle(before))

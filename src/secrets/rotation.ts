@@ -15,11 +15,11 @@ import {
   type SecretsBundle,
   type SecretValue,
 } from '../talos/secrets-bundle.ts';
-import { PLACES, secretIn } from './bundle-notes.ts';
+import { SECRET_PATHS, secretIn } from './bundle-notes.ts';
 import { decodePem, encodePair, encodePem, generateToken } from './bundle.ts';
 import { fieldsOf, optional } from '../base/record.ts';
 
-interface Making {
+interface GenerationContext {
   readonly now: Date;
   readonly random: Random;
 }
@@ -28,14 +28,18 @@ interface Making {
 export async function beginRotation(
   bundle: SecretsBundle,
   { request, names }: { readonly request: string; readonly names: readonly SecretName[] },
-  making: Making,
+  making: GenerationContext,
 ): Promise<SecretsBundle> {
   const next = await Promise.all(names.map(async (name) => [name, await newSecret(bundle, name, making)] as const));
   return { ...bundle, ichor: { ...bundle.ichor, rotation: { request, next: Object.fromEntries(next) } } };
 }
 
 /** Keys are of the same kind as the old ones. */
-async function newSecret(bundle: SecretsBundle, name: SecretName, { now, random }: Making): Promise<SecretValue> {
+async function newSecret(
+  bundle: SecretsBundle,
+  name: SecretName,
+  { now, random }: GenerationContext,
+): Promise<SecretValue> {
   if (name === 'trustd-token' || name === 'bootstrap-token') return { key: generateToken(random) };
   if (name === 'secrets-key' || name === 'cluster-secret')
     return { key: Buffer.from(random.bytes(32)).toString('base64') };
@@ -127,7 +131,7 @@ function withSecret(bundle: SecretsBundle, { name, next }: SecretChange, now: Da
       ichor: { ...notes, ...optional('secretsKeyName', next.name), retired },
     };
   }
-  const [section = '', entry = ''] = PLACES[name];
+  const [section = '', entry = ''] = SECRET_PATHS[name];
   const value = section === 'certs' ? next : next.key;
   return { ...bundle, [section]: { ...fieldsOf(fieldsOf(bundle)[section]), [entry]: value } };
 }

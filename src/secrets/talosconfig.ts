@@ -111,7 +111,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
       hint: 'Name another file with --to. `ichor kubeconfig` writes into this one.',
     });
   const known = (name: string): unknown => (isRecord(present) ? present[name] : undefined);
-  const { name, change } = placeFor(options, (candidate) => authorityState(known(candidate), context.ca));
+  const { name, change } = chooseContextName(options, (candidate) => authorityState(known(candidate), context.ca));
   if (change === 'replaced') document.deleteIn(['contexts', name]);
   const fields = {
     endpoints: context.endpoints,
@@ -134,7 +134,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
     );
   }
   if (options.activate || typeof document.get('context') !== 'string' || document.get('context') === '')
-    setFirst(document, name);
+    setCurrentContext(document, name);
   return { text: renderMerged(document, existing, 4), name, change };
 }
 
@@ -157,7 +157,7 @@ export function requireHome(env: Readonly<Record<string, string | undefined>>): 
 export type AuthorityState = 'absent' | 'same' | 'other';
 
 /** The name to write under: the wanted one, or `name-1`, `name-2` … as talosctl numbers them. */
-export function placeFor(
+export function chooseContextName(
   options: MergeOptions,
   stateOf: (name: string) => AuthorityState,
 ): Pick<Merged, 'name' | 'change'> {
@@ -217,7 +217,7 @@ function readContext(context: Readonly<Record<string, unknown>>): TalosContext |
 }
 
 /** In talosctl's own files `context` is the first key. */
-function setFirst(document: ReturnType<typeof openForMerge>, name: string): void {
+function setCurrentContext(document: ReturnType<typeof openForMerge>, name: string): void {
   const isNew = !document.has('context');
   document.set('context', name);
   if (isNew && isMap(document.contents)) document.contents.items.unshift(...document.contents.items.splice(-1));

@@ -21,7 +21,7 @@ export function createLog(write: (line: string) => void, level: LogLevel, clock:
 
 /** Only changes are logged above `debug`, so a persistent error appears once. */
 export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
-  const last = new Map<string, Told>();
+  const last = new Map<string, LoggedState>();
   watch.subscribe((event) => {
     if (event.kind === 'note') return log[event.level]({ event: 'note', cluster: event.cluster }, event.text);
     if (event.kind === 'source')
@@ -41,9 +41,9 @@ export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
 }
 
 type StateEvent = WatchEvent & { readonly kind: 'looked' | 'changed' };
-type Told = Pick<StateEvent['state'], 'spec' | 'fileError' | 'error' | 'isMine' | 'apply'>;
+type LoggedState = Pick<StateEvent['state'], 'spec' | 'fileError' | 'error' | 'isMine' | 'apply'>;
 
-function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], before: Told | undefined): void {
+function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], before: LoggedState | undefined): void {
   if (apply === undefined || (apply.message === before?.apply?.message && apply.revision === before.apply.revision))
     return;
   const { state, revision, fix, message } = apply;
@@ -51,7 +51,7 @@ function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], befor
   log[level]({ event: `apply-${state}`, cluster, revision, fix }, message);
 }
 
-function logState(log: Log, { kind, state }: StateEvent, before: Told | undefined): void {
+function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | undefined): void {
   const { name: cluster, file, revision, spec, fileError, error, sight, isMine } = state;
   if (spec !== undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);

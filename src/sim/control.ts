@@ -74,7 +74,7 @@ const EXAMPLES: readonly string[] = [
 /** Never throws: errors are returned in the answer. */
 export async function runControl(simulation: Simulation, line: string, signal?: AbortSignal): Promise<ControlAnswer> {
   try {
-    return await obey(simulation, command.parse(JSON.parse(line)), signal);
+    return await executeCommand(simulation, command.parse(JSON.parse(line)), signal);
   } catch (reason) {
     const isNone = reason instanceof z.ZodError || reason instanceof SyntaxError;
     const why = isNone ? `not a command; expected one of: ${EXAMPLES.join(' | ')}` : messageOf(reason);
@@ -91,7 +91,7 @@ function readWorldState(simulation: Simulation): WorldState {
   };
 }
 
-async function obey(
+async function executeCommand(
   simulation: Simulation,
   wanted: z.infer<typeof command>,
   signal?: AbortSignal,

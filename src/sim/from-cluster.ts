@@ -175,7 +175,7 @@ function freeAddress(cluster: Cluster, base: string, prefix: number, { index }: 
   const wanted = cluster.nodes.flatMap((node) => (node.address.kind === 'dhcp' ? [] : node.address.ip));
   const taken = new Set([cluster.network.gateway, cluster.network.vip, cluster.endpoint.host, ...wanted]);
   const size = 2 ** (32 - Math.max(prefix, LEASE_PREFIX));
-  const near = numberOf(prefix < LEASE_PREFIX ? (wanted[0] ?? base) : base);
+  const near = ipv4ToNumber(prefix < LEASE_PREFIX ? (wanted[0] ?? base) : base);
   const start = near - (near % size);
   let skipped = 0;
   for (let offset = size - 6; offset > 0; offset -= 1) {
@@ -188,18 +188,18 @@ function freeAddress(cluster: Cluster, base: string, prefix: number, { index }: 
   return base;
 }
 
-function numberOf(ip: string): number {
+function ipv4ToNumber(ip: string): number {
   let value = 0;
   for (const part of ip.split('.')) value = value * 256 + Number(part);
   return value;
 }
 
-interface DiskPlace {
+interface DiskSeed {
   readonly seed: string;
   readonly purpose: string;
 }
 
-function disksFor(node: NodeSpec, isVm: boolean, place: DiskPlace): readonly DiskDefinition[] {
+function disksFor(node: NodeSpec, isVm: boolean, place: DiskSeed): readonly DiskDefinition[] {
   const { device, disk = {} } = node.install;
   const selectors = [device === undefined ? disk : { name: device }];
   const system = diskFor(selectors[0] ?? {}, {
@@ -212,7 +212,7 @@ function disksFor(node: NodeSpec, isVm: boolean, place: DiskPlace): readonly Dis
   for (const volume of node.volumes) {
     if (volume.kind === 'system') continue;
     const bytes = Number(volume.maxSizeBytes ?? volume.minSizeBytes ?? BigInt(100 * GIB));
-    const fits = disks.findIndex((disk) => isFor(disk, volume.disk));
+    const fits = disks.findIndex((disk) => matchesDiskSelector(disk, volume.disk));
     const found = disks[fits];
     if (found === undefined) {
       disks.push(diskFor(volume.disk, { isVm, bytes: bytes * 1.05 + GIB, number: disks.length, ...place }));
@@ -222,7 +222,7 @@ function disksFor(node: NodeSpec, isVm: boolean, place: DiskPlace): readonly Dis
   return disks;
 }
 
-function isFor(disk: DiskDefinition, selector: DiskSelector): boolean {
+function matchesDiskSelector(disk: DiskDefinition, selector: DiskSelector): boolean {
   if (selector.serial !== undefined) return disk.serial === selector.serial;
   const path = pathIn(selector);
   if (path !== undefined) return `/dev/${disk.name}` === path || disk.links?.includes(path) === true;
@@ -242,13 +242,13 @@ function pathIn({ name, match }: DiskSelector): string | undefined {
   return name ?? (match === undefined ? undefined : diskPathOf(match));
 }
 
-interface DiskWants extends DiskPlace {
+interface DiskRequirements extends DiskSeed {
   readonly isVm: boolean;
   readonly bytes: number;
   readonly number: number;
 }
 
-function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }: DiskWants): DiskDefinition {
+function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }: DiskRequirements): DiskDefinition {
   const transport = transportOf(selector, isVm);
   const letter = 'abcdefgh'.charAt(number);
   const path = pathIn(selector);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { makeMachine } from '../../test/contract/sim-support.ts';
-import { withHoldings } from './holdings.ts';
+import { withInitialDiskContents } from './holdings.ts';
 
 const MACHINES = [
   makeMachine(1, {
@@ -13,7 +13,7 @@ const MACHINES = [
 
 describe('what disks hold beforehand', () => {
   it('is the first disk unless one is named', () => {
-    const [machine] = withHoldings(MACHINES, ['m1=ceph', 'm1/nvme0n1=talos'], () => 'config');
+    const [machine] = withInitialDiskContents(MACHINES, ['m1=ceph', 'm1/nvme0n1=talos'], () => 'config');
 
     expect(machine?.disks.map(({ holds }) => holds)).toEqual([{ kind: 'ceph' }, { kind: 'talos', config: 'config' }]);
   });
@@ -23,6 +23,6 @@ describe('what disks hold beforehand', () => {
     ['m2=ceph', 'no such simulated machine'],
     ['m1/sdz=ceph', 'no such simulated disk'],
   ])('refuses %s', (text, why) => {
-    expect(() => withHoldings(MACHINES, [text], () => undefined)).toThrow(why);
+    expect(() => withInitialDiskContents(MACHINES, [text], () => undefined)).toThrow(why);
   });
 });

@@ -5,7 +5,7 @@ import type { DiskHolding, MachineDefinition } from './definition.ts';
 const HOLDING_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr'] as const;
 
 /** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
-export function withHoldings(
+export function withInitialDiskContents(
   machines: readonly MachineDefinition[],
   holdings: readonly string[],
   talosConfig: (machine: string) => string | undefined,

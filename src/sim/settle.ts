@@ -36,12 +36,12 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
   }
 }
 
-const BOOT_PATIENCE_MS = 60_000;
+const BOOT_TIMEOUT_MS = 60_000;
 
 /** Resolves when these machines serve their API, or after a minute of simulated time. */
 export async function awaitBoot(simulation: Simulation, names: readonly string[], signal: AbortSignal): Promise<void> {
   const { clock } = simulation;
-  const deadline = monotonic(clock) + BOOT_PATIENCE_MS;
+  const deadline = monotonic(clock) + BOOT_TIMEOUT_MS;
   const isBooting = (name: string): boolean => (simulation.view(name).run?.api.kind ?? 'down') === 'down';
   while (names.some(isBooting) && monotonic(clock) < deadline) await sleep(clock, POLL_MS, signal);
   // Give the sockets and the world file time to catch up.

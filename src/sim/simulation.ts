@@ -8,7 +8,7 @@ import type { Clock } from '../base/system.ts';
 import type { MachineDefinition } from './definition.ts';
 import { createFaultBook, type FaultBook, type FaultScript, type MachineFault } from './faults.ts';
 import { JobQueue } from './job-queue.ts';
-import { concernedMachines } from './machine/concerned.ts';
+import { affectedMachines } from './machine/concerned.ts';
 import { applyMachineFault } from './machine/fault-effects.ts';
 import { readConfig, type ConfigFacts } from './machine/config.ts';
 import { finishJob } from './machine/jobs.ts';
@@ -16,7 +16,7 @@ import { powerOff, powerOn } from './machine/power.ts';
 import { reconcile } from './machine/reconcile.ts';
 import { newMachine, type Machine } from './machine/state.ts';
 import {
-  clusterAround,
+  clusterOfMachine,
   type ClusterState,
   type ImageContent,
   type PulledImage,
@@ -176,7 +176,7 @@ class SimulationCore {
     const held = this.#views.get(name);
     if (held !== undefined && held.world === this.#world && held.now === now) return held;
     const moment = { world: this.#world, now, latencies: this.#latencies };
-    const view = held !== undefined && isStillTrue(held, this.#world) ? { ...held, ...moment } : viewOf(name, moment);
+    const view = held !== undefined && isViewCurrent(held, this.#world) ? { ...held, ...moment } : viewOf(name, moment);
     if (view === undefined) throw new IchorError('not-found', `no simulated machine is called ${name}`);
     this.#views.set(name, view);
     return view;
@@ -191,7 +191,7 @@ class SimulationCore {
       images: { ...imagesOf([definition]), ...this.#world.images },
     };
     this.#names = [...this.#names, name];
-    this.#tell();
+    this.#notifyListeners();
   }
 
   /** Rounds up to whole milliseconds, since a scaled clock returns fractions. */
@@ -204,7 +204,7 @@ class SimulationCore {
     this.#catchUp(now);
     const value = this.#transit(name, now, transition);
     this.#schedule();
-    this.#tell();
+    this.#notifyListeners();
     return value;
   }
 
@@ -218,16 +218,16 @@ class SimulationCore {
     const value = transition(turn);
     let seen = this.#world.clusters;
     this.#end(turn);
-    this.#lookAround(name, now);
+    this.#reconcileMachine(name, now);
     for (let round = 0; round < 8 && this.#world.clusters !== seen; round += 1) {
-      const concerned = concernedMachines(seen, this.#world);
+      const concerned = affectedMachines(seen, this.#world);
       seen = this.#world.clusters;
-      for (const other of concerned) this.#lookAround(other, now);
+      for (const other of concerned) this.#reconcileMachine(other, now);
     }
     return value;
   }
 
-  #lookAround(name: string, now: number): void {
+  #reconcileMachine(name: string, now: number): void {
     if (this.#world.machines[name]?.run === undefined) return;
     const turn = this.#turn(name, now);
     reconcile(turn);
@@ -256,11 +256,11 @@ class SimulationCore {
     this.#cancelTimer = this.#clock.setTimer(Math.max(0, due.at - this.#clock.now()), () => {
       this.#catchUp(this.#now());
       this.#schedule();
-      this.#tell();
+      this.#notifyListeners();
     });
   }
 
-  #tell(): void {
+  #notifyListeners(): void {
     for (const listener of this.#listeners) listener();
   }
 
@@ -288,7 +288,7 @@ class SimulationCore {
     for (const cluster of Object.values(this.#world.clusters)) {
       if (clusterName !== undefined && cluster.name !== clusterName) continue;
       const member = Object.values(this.#world.machines).find(
-        (machine) => clusterAround(this.#world, machine)?.id === cluster.id,
+        (machine) => clusterOfMachine(this.#world, machine)?.id === cluster.id,
       );
       if (member === undefined) continue;
       this.#act(member.definition.name, (turn) => {
@@ -311,32 +311,32 @@ interface MachineState {
 
 function stateOf(world: World, name: string): MachineState {
   const machine = world.machines[name];
-  return { machine, cluster: machine === undefined ? undefined : clusterAround(world, machine) };
+  return { machine, cluster: machine === undefined ? undefined : clusterOfMachine(world, machine) };
 }
 
 function isSameState(one: MachineState, other: MachineState): boolean {
   return one.machine === other.machine && one.cluster === other.cluster;
 }
 
-function isStillTrue(view: MachineView, world: World): boolean {
+function isViewCurrent(view: MachineView, world: World): boolean {
   const { machine, cluster } = stateOf(world, view.name);
   return machine === view.machine && cluster === view.cluster;
 }
 
 /** A config is checked twice, at its dry run and when it is applied; the result depends only on its text, version and mode. */
 function rememberingVerdicts(validator: ConfigValidator): ConfigValidator {
-  const verdicts = createMemo<Verdict>(KEPT);
+  const verdicts = createMemo<Verdict>(MEMO_SIZE);
   return (text, context) =>
     verdicts(`${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
 }
 
 /** Memoized, since every boot reads the machine's config again. */
 function rememberingReader(): (text: string) => ConfigFacts {
-  const facts = createMemo<ConfigFacts>(KEPT);
+  const facts = createMemo<ConfigFacts>(MEMO_SIZE);
   return (text) => facts(text, () => readConfig(text));
 }
 
-const KEPT = 2_048;
+const MEMO_SIZE = 2_048;
 
 function summaryOf(view: MachineView): MachineSummary {
   const { machine, run, network } = view;

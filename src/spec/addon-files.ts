@@ -1,6 +1,6 @@
 /** Digests local manifests and charts, so that a changed file upgrades its add-on and a missing manifest is reported before any step runs. */
 import { createHash } from 'node:crypto';
-import { installWants } from '../catalog/features/addon.ts';
+import { addonInstallOptions } from '../catalog/features/addon.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import { isPath } from './chart-mirror.ts';
 import type { Finding } from './finding.ts';
@@ -50,7 +50,7 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
       path: ['gitops', tool, 'manifests'],
     })),
     ...cluster.features.map(({ name, options }) => ({
-      places: installWants(options)?.manifests ?? [],
+      places: addonInstallOptions(options)?.manifests ?? [],
       path: ['features', name, 'install', 'manifests'],
     })),
   ].flatMap(({ places, path }) =>
@@ -64,7 +64,7 @@ function localChartsOf(cluster: Cluster): readonly string[] {
   const mirrors = [
     installedCni(cluster)?.mirror,
     gitOpsOf(cluster).argocd?.mirror,
-    ...cluster.features.map(({ options }) => installWants(options)),
+    ...cluster.features.map(({ options }) => addonInstallOptions(options)),
   ];
   return [...ofCni, ...mirrors.flatMap((mirror) => mirror?.chart ?? []).filter((place) => isPath(place))];
 }

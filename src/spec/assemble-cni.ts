@@ -17,12 +17,12 @@ export function cniOf(written: Written | undefined, file: string): Cni {
 }
 
 function wantsOf(written: Exclude<WrittenMap, { urls: string[] }>, file: string): CniWants {
-  if ('manifests' in written) return { product: 'manifests', manifests: placesOf(written.manifests, file) };
+  if ('manifests' in written) return { product: 'manifests', manifests: resolveLocations(written.manifests, file) };
   if ('chart' in written) {
     const { name, repository, release, namespace = 'kube-system', version, values } = written.chart;
     const chart = {
       // Without a repository, the chart name is a path.
-      name: repository === undefined ? placeOf(name, file) : name,
+      name: repository === undefined ? resolveLocation(name, file) : name,
       release: release ?? name.replace(/\/+$/, '').split('/').at(-1) ?? name,
       namespace,
       ...(repository !== undefined && { repository }),
@@ -39,7 +39,7 @@ function wantsOf(written: Exclude<WrittenMap, { urls: string[] }>, file: string)
   return {
     product: 'calico',
     ...versionAndValues(version, values),
-    ...(manifests !== undefined && { manifests: placesOf(manifests, file) }),
+    ...(manifests !== undefined && { manifests: resolveLocations(manifests, file) }),
   };
 }
 
@@ -47,11 +47,11 @@ function versionAndValues(version: string | undefined, values: unknown): Pick<Cn
   return { ...(version !== undefined && { version }), ...(isRecord(values) && { values }) };
 }
 
-export function placesOf(places: readonly string[], file: string): readonly string[] {
-  return places.map((place) => placeOf(place, file));
+export function resolveLocations(places: readonly string[], file: string): readonly string[] {
+  return places.map((place) => resolveLocation(place, file));
 }
 
 /** Resolves a relative path. URLs are unchanged. */
-function placeOf(place: string, file: string): string {
+function resolveLocation(place: string, file: string): string {
   return /^[a-z]+:\/\//.test(place) ? place : beside(file, place);
 }

@@ -12,7 +12,7 @@ import { originAt, withV, type AssembleInput } from './assembly.ts';
 import { withDataDisk } from './data-disk.ts';
 import type { Finding } from './finding.ts';
 import { parseCidr, parseIp } from './ip.ts';
-import { madeMac } from './made-identity.ts';
+import { derivedMac } from './made-identity.ts';
 import type {
   ClusterNetwork,
   DiskSelector,
@@ -163,7 +163,7 @@ function addressOf(assembly: NodeAssembly): NodeAddress {
 
 function identityOf({ node, document }: NodeAssembly): Identity {
   const { url, vmid } = node.proxmox ?? {};
-  const made = url === undefined || vmid === undefined ? [] : [madeMac(document.name, vmid)];
+  const made = url === undefined || vmid === undefined ? [] : [derivedMac(document.name, vmid)];
   const macs = node.mac === undefined ? made : typeof node.mac === 'string' ? [node.mac] : node.mac;
   return {
     macs: macs.map(canonicalMac),

@@ -1,5 +1,5 @@
 /** Converts a node's `proxmox` key to the model, with sizes in bytes and the API URL parsed. */
-import { madeMac } from './made-identity.ts';
+import { derivedMac } from './made-identity.ts';
 import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
 import { beside, parseSecretReference } from './secret-reference.ts';
@@ -43,7 +43,7 @@ export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmO
       hostpci: devices?.filter((device) => device !== undefined),
       nics: nics?.map(({ mac, ...card }, index): VmNic => {
         const named = mac?.toLowerCase().replaceAll('-', ':') ?? owner.macs[index + 1];
-        const derived = madeMac(owner.cluster, written.vmid ?? 0, index + 1);
+        const derived = derivedMac(owner.cluster, written.vmid ?? 0, index + 1);
         return { ...withoutUndefined(card), mac: named ?? derived, isMacDerived: named === undefined };
       }),
       ignored: ignored.length === 0 ? undefined : ignored,

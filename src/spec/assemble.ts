@@ -1,7 +1,7 @@
 /** Builds the model (`model.ts`) from a validated document by applying defaults, parsing units and expanding short forms. */
 import { byRule } from '../reference/rules/rules.ts';
 import { readAddonFiles } from './addon-files.ts';
-import { cniOf, placesOf } from './assemble-cni.ts';
+import { cniOf, resolveLocations } from './assemble-cni.ts';
 import { assembleNode } from './assemble-node.ts';
 import { spreadOverHosts } from './assemble-virtual-machine.ts';
 import { originAt, withV, type AssembleInput } from './assembly.ts';
@@ -203,7 +203,7 @@ function installOf(install: FeatureInstall, file: string): FeatureInstall {
   return {
     ...install,
     ...(chart !== undefined && { chart: chartBeside(file, chart) }),
-    ...(manifests !== undefined && { manifests: [...placesOf(manifests, file)] }),
+    ...(manifests !== undefined && { manifests: [...resolveLocations(manifests, file)] }),
   };
 }
 

@@ -9,7 +9,9 @@ export function addPatch(text: string, node: string, patch: Readonly<Record<stri
   const item = stringify(patch, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd();
   const patches = map.get('patches', true);
   const edit =
-    isSeq(patches) && patches.items.length > 0 ? behindOthers(patches, text, item) : asFirst(map, text, item);
+    isSeq(patches) && patches.items.length > 0
+      ? appendToPatches(patches, text, item)
+      : insertPatchesKey(map, text, item);
   if (edit === undefined || (patches !== undefined && !isSeq(patches))) throw cannotEdit(node);
   return text.slice(0, edit.at) + edit.by + text.slice(edit.at);
 }
@@ -19,7 +21,7 @@ interface Insertion {
   readonly by: string;
 }
 
-function behindOthers(patches: YAMLSeq, text: string, item: string): Insertion | undefined {
+function appendToPatches(patches: YAMLSeq, text: string, item: string): Insertion | undefined {
   const last = patches.items.at(-1);
   const end = isNode(last) ? last.range?.[1] : undefined;
   if (end === undefined) return undefined;
@@ -32,7 +34,7 @@ function behindOthers(patches: YAMLSeq, text: string, item: string): Insertion |
 }
 
 /** Adds a `patches` key: last in a flow map, first in a block map. Returns undefined if the key exists, even if it is empty. */
-function asFirst(map: YAMLMap, text: string, item: string): Insertion | undefined {
+function insertPatchesKey(map: YAMLMap, text: string, item: string): Insertion | undefined {
   const [first] = map.items;
   const at = isScalar(first?.key) ? first.key.range?.[0] : undefined;
   if (at === undefined || map.has('patches')) return undefined;

@@ -9,7 +9,7 @@ import type { Entry, MapTree, Path, Tree } from './tree.ts';
 import { plainKey, treeAt } from './tree.ts';
 
 /** Returns the tree with typos corrected and all other invalid values removed. */
-export function asMeant(tree: MapTree, mistakes: readonly PlacedFinding[]): MapTree {
+export function withMistakesCorrected(tree: MapTree, mistakes: readonly PlacedFinding[]): MapTree {
   let result = tree;
   for (const mistake of mistakes) {
     const change = correction(result, mistake);
@@ -20,7 +20,7 @@ export function asMeant(tree: MapTree, mistakes: readonly PlacedFinding[]): MapT
 }
 
 /** Drops findings that report a value as missing when it was only removed for being invalid. */
-export function withoutFollowOn(findings: readonly Finding[], lost: Lost): readonly Finding[] {
+export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableInput): readonly Finding[] {
   const gone = [
     ...lost.mistakes.filter(({ word }) => word === undefined).map(({ path, meant }) => meant ?? path),
     ...[...lost.classless].map((node) => ['nodes', node]),
@@ -33,8 +33,8 @@ export function withoutFollowOn(findings: readonly Finding[], lost: Lost): reado
   );
   const lacksPatches = findings.some(({ rule }) => UNREAD_PATCHES.includes(rule));
   return findings.filter((finding) => {
-    if (lacksPatches && MAY_STAND_IN_PATCHES.includes(finding.rule)) return false;
-    const keys = MISSES[finding.rule];
+    if (lacksPatches && PATCH_DEPENDENT_RULES.includes(finding.rule)) return false;
+    const keys = MISSING_KEYS_BY_RULE[finding.rule];
     if (keys === undefined) return true;
     if (finding.where !== undefined && wrong.includes(placeText(finding.where))) return false;
     const paths = finding.rule === 'missing-role' ? gone : [...gone, ...roleless];
@@ -49,14 +49,14 @@ function placeText({ file, line, column }: SourcePosition): string {
 }
 
 /** The parts of the file that could not be read. */
-export interface Lost {
+export interface UnreadableInput {
   readonly mistakes: readonly PlacedFinding[];
   /** Nodes whose class could not be read, so that its values are unknown. */
   readonly classless: ReadonlySet<string>;
 }
 
 /** The keys whose absence each rule reports. Unlisted rules check only values that are present. */
-const MISSES: Readonly<Record<string, readonly string[]>> = {
+const MISSING_KEYS_BY_RULE: Readonly<Record<string, readonly string[]>> = {
   'missing-role': ['role'],
   'no-control-plane': ['role'],
   'vip-without-control-planes': ['role'],
@@ -76,7 +76,7 @@ const MISSES: Readonly<Record<string, readonly string[]>> = {
 const UNREAD_PATCHES = ['patch-without-at', 'patch-unreadable', 'file-not-found'];
 
 /** Rules that report a missing setting which an unreadable patch might contain. */
-const MAY_STAND_IN_PATCHES = [
+const PATCH_DEPENDENT_RULES = [
   'endpoint-host-unknown',
   'extension-not-configured',
   'module-not-listed',

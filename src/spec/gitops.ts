@@ -2,7 +2,7 @@
 import { optional } from '../base/record.ts';
 import { mirrorOf, type ChartMirror } from './chart-mirror.ts';
 import type { Cluster, SecretReference } from './model.ts';
-import { placesOf } from './assemble-cni.ts';
+import { resolveLocations } from './assemble-cni.ts';
 import { isRecord } from './patch-facts.ts';
 import { beside, parseSecretReference } from './secret-reference.ts';
 
@@ -98,7 +98,7 @@ function repositoryOf(written: Written, file: string): RepositoryWants {
   return {
     ...textsOf(written, ['version', 'repo', 'path', 'revision']),
     ...(typeof checkout === 'string' && { checkout: beside(file, checkout) }),
-    ...(Array.isArray(manifests) && { manifests: placesOf(manifests.map(String), file) }),
+    ...(Array.isArray(manifests) && { manifests: resolveLocations(manifests.map(String), file) }),
     ...(isRecord(credentials) && {
       credentials: {
         ...textsOf(credentials, ['username', 'knownHosts']),

@@ -38,7 +38,7 @@ export function isInside(ipText: string, networkText: string): boolean {
 }
 
 /** Applies a Talos subnet filter: plain entries include addresses, `!` entries exclude them, and the last match wins. */
-export function passes(ip: string, subnets: readonly string[]): boolean {
+export function passesSubnetFilter(ip: string, subnets: readonly string[]): boolean {
   const fitting = subnets.filter((subnet) => {
     const text = subnet.replace(/^!/, '');
     return text.includes('/') ? isInside(ip, text) : canonicalIp(text) === canonicalIp(ip);

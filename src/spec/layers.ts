@@ -44,7 +44,7 @@ const MACHINE_KEYS = [
 const NETWORK_KEYS = ['nameservers', 'timeservers', 'gateway'];
 
 export function readLayers(path: string, readFile: ReadFile): Layers {
-  const reading: Reading = { readFile, findings: [] };
+  const reading: ReadContext = { readFile, findings: [] };
   const tree = readFileLayer(reading, { path, isBase: false, chain: [] });
   return { ...(tree && { tree }), findings: reading.findings };
 }
@@ -78,7 +78,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     }
     const chain = classChain(tree, node, { findings, classless, node: name });
     classes.set(name, chain);
-    const laid = layNode(tree, chain, node);
+    const laid = mergeNodeLayers(tree, chain, node);
     const label = treeAt(laid, ['labels', NO_LOAD_BALANCER_LABEL]);
     if (label?.kind === 'scalar' && label.value === null) balanced.add(name);
     entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(laid, nulls.note) });
@@ -130,7 +130,7 @@ class NullLedger {
   }
 }
 
-interface Reading {
+interface ReadContext {
   readonly readFile: ReadFile;
   readonly findings: Finding[];
 }
@@ -143,7 +143,7 @@ interface FileLayer {
   readonly where?: SourcePosition;
 }
 
-function readFileLayer(reading: Reading, layer: FileLayer): MapTree | undefined {
+function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefined {
   const { path, chain } = layer;
   const place = layer.where === undefined ? {} : { where: layer.where };
   if (chain.includes(path)) {
@@ -186,7 +186,7 @@ function basesOf(tree: MapTree): readonly { readonly path: string; readonly wher
   const items: readonly Tree[] = written === undefined ? [] : written.kind === 'list' ? written.items : [written];
   return items.flatMap((item) =>
     item.kind === 'scalar' && typeof item.value === 'string'
-      ? [{ path: item.value, where: item.origin.where ?? noPlace(tree) }]
+      ? [{ path: item.value, where: item.origin.where ?? fallbackPosition(tree) }]
       : [],
   );
 }
@@ -209,7 +209,7 @@ function noteSetAndAppended(tree: Tree, findings: Finding[]): void {
   }
 }
 
-function layNode(tree: MapTree, chain: readonly string[], node: MapTree): MapTree {
+function mergeNodeLayers(tree: MapTree, chain: readonly string[], node: MapTree): MapTree {
   let result = pickKeys(tree, MACHINE_KEYS);
   const network = treeAt(tree, ['network']);
   if (network?.kind === 'map') result = mergeTrees(result, pickKeys(network, NETWORK_KEYS));
@@ -231,7 +231,7 @@ function checkClasses(tree: MapTree, findings: Finding[]): void {
     if (value.kind !== 'map') continue;
     const parent = treeAt(value, ['extends']);
     if (parent?.kind !== 'scalar' || parent.value === null) continue;
-    const where = parent.origin.where ?? noPlace(tree);
+    const where = parent.origin.where ?? fallbackPosition(tree);
     if (!classes.entries.has(String(parent.value))) {
       findings.push(unknownClass(tree, String(parent.value), { where, who: `class \`${name}\`` }));
     } else if (chainFrom(tree, name).isCircle) {
@@ -253,7 +253,7 @@ function classChain(
   if (written?.kind !== 'scalar' || written.value === null) return [];
   const name = String(written.value);
   if (treeAt(tree, ['classes', name]) !== undefined) return chainFrom(tree, name).names;
-  const where = written.origin.where ?? noPlace(tree);
+  const where = written.origin.where ?? fallbackPosition(tree);
   context.findings.push({
     ...unknownClass(tree, name, { where, who: `node \`${context.node}\`` }),
     node: context.node,
@@ -299,6 +299,6 @@ function classNames(tree: MapTree): readonly string[] {
   return classes?.kind === 'map' ? [...classes.entries.keys()] : [];
 }
 
-function noPlace(tree: MapTree): SourcePosition {
+function fallbackPosition(tree: MapTree): SourcePosition {
   return tree.origin.where ?? { file: '', line: 1, column: 1 };
 }

@@ -8,7 +8,7 @@ import type { RuleId } from '../reference/rules/rules.ts';
 import { markAccepted } from './accept.ts';
 import { assembleCluster } from './assemble.ts';
 import type { Finding } from './finding.ts';
-import { asMeant, withoutFollowOn } from './follow-on.ts';
+import { withMistakesCorrected, withoutFollowOn } from './follow-on.ts';
 import { codeFrame } from './frame.ts';
 import { readLayers, resolveNodes, type ReadFile } from './layers.ts';
 import type { Cluster } from './model.ts';
@@ -46,7 +46,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const checked = checkDocument(layers.tree).issues.filter(
     ({ finding }) => isWholeFile || finding.rule !== 'missing-key',
   );
-  const meant = asMeant(layers.tree, checked);
+  const meant = withMistakesCorrected(layers.tree, checked);
   // Validate again, because a misspelt key can hide an invalid value. Keys missing now were removed as invalid and are already reported.
   const hiddenBefore =
     checked.length === 0
@@ -54,7 +54,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
       : (await checkDocument(meant)).issues.filter(({ finding }) => finding.rule !== 'missing-key');
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
-  const readable = asMeant(meant, hiddenBefore);
+  const readable = withMistakesCorrected(meant, hiddenBefore);
   const made = await makeCluster({ ...options, readRecorded: readFile }, readable, leftOutPaths(mistakes));
   if (isWholeFile) found.push(...made.findings);
   const isWhole = !hasErrors(found);

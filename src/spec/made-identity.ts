@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 
 /** Uses a locally administered MAC, because Proxmox hosts assign addresses under BC:24:11 at random. */
-export function madeMac(cluster: string, vmid: number, card = 0): string {
+export function derivedMac(cluster: string, vmid: number, card = 0): string {
   return [
     '02',
     ...(digest(card === 0 ? 'mac' : `mac${card}`, cluster, vmid)
@@ -15,7 +15,7 @@ export function madeMac(cluster: string, vmid: number, card = 0): string {
 }
 
 /** A version 8 UUID (RFC 9562), whose bits are application-defined. */
-export function madeUuid(cluster: string, vmid: number): string {
+export function derivedUuid(cluster: string, vmid: number): string {
   const hex = digest('uuid', cluster, vmid);
   return [hex.slice(0, 8), hex.slice(8, 12), `8${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
     '-',

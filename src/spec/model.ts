@@ -29,12 +29,12 @@ export interface Origin {
 }
 
 /** A value that must not be in the file itself; `secrets/` resolves it once a run. */
-export type SecretReference = SecretPlace & {
+export type SecretReference = SecretLocation & {
   /** The value changes each time and soon expires: it is fetched when a config is sent, and never counts as a difference on a running node. */
   readonly isEphemeral?: true;
 };
 
-type SecretPlace =
+type SecretLocation =
   | { readonly kind: 'env'; readonly name: string }
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'sops'; readonly path: string; readonly key: string }

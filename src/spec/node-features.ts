@@ -3,7 +3,7 @@
  * its image; and the secrets that their options refer to. Pure: no reference is opened here.
  */
 import { isRecord } from '../base/record.ts';
-import { installWants, type FeatureAddon, type InstallWants } from '../catalog/features/addon.ts';
+import { addonInstallOptions, type FeatureAddon, type AddonInstallOptions } from '../catalog/features/addon.ts';
 import type {
   FeatureDefinition,
   FeatureDocument,
@@ -50,7 +50,7 @@ export function featuresOf(
     if (lookup.kind === 'unknown') return [];
     const source = resolved.find(({ name }) => name === feature.name) ?? feature;
     const options = source.ofNodes?.[node.name] ?? source.options;
-    return [{ feature, definition: lookup.definition, use: { ...surroundings(cluster, node, feature), options } }];
+    return [{ feature, definition: lookup.definition, use: { ...featureContext(cluster, node, feature), options } }];
   });
 }
 
@@ -58,7 +58,7 @@ export interface InstalledFeature {
   readonly name: string;
   readonly definition: FeatureDefinition;
   readonly addon: FeatureAddon;
-  readonly wants: InstallWants;
+  readonly wants: AddonInstallOptions;
   /** One entry for each node that has the feature. */
   readonly uses: readonly FeatureUse[];
 }
@@ -66,7 +66,7 @@ export interface InstalledFeature {
 /** The features whose in-cluster components Ichor installs. */
 export function installedFeatures(cluster: Cluster): readonly InstalledFeature[] {
   return inOrder(cluster.features).flatMap((feature) => {
-    const wants = installWants(feature.options);
+    const wants = addonInstallOptions(feature.options);
     if (wants === undefined) return [];
     const found = cluster.nodes.flatMap((node) =>
       featuresOf(cluster, node).filter(({ feature: own }) => own.name === feature.name),
@@ -90,7 +90,7 @@ export function manifestsOf(cluster: Cluster): readonly FeatureManifests[] {
     const lookup = findFeature(feature.name);
     const node = cluster.nodes.find(({ name }) => feature.nodes.includes(name));
     if (lookup.kind === 'unknown' || node === undefined) return [];
-    const use = { ...surroundings(cluster, node, feature), options: feature.options };
+    const use = { ...featureContext(cluster, node, feature), options: feature.options };
     const objects = lookup.definition.manifests?.(use) ?? [];
     return objects.length === 0 ? [] : [{ feature: feature.name, objects }];
   });
@@ -133,7 +133,7 @@ function inOrder(features: readonly Feature[]): readonly Feature[] {
   return ordered;
 }
 
-function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<FeatureUse, 'options'> {
+function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<FeatureUse, 'options'> {
   const { network } = cluster;
   return {
     node: {
@@ -149,7 +149,7 @@ function surroundings(cluster: Cluster, node: NodeSpec, feature: Feature): Omit<
       isChosen:
         feature.ofNodes?.[node.name] !== undefined ||
         cluster.originOf(['features', feature.name, 'nodes']) !== undefined,
-      ...(node.proxmox === undefined ? {} : { proxmox: placeOf(node.proxmox) }),
+      ...(node.proxmox === undefined ? {} : { proxmox: proxmoxLocation(node.proxmox) }),
       isPatched: (word) => node.patches.some(({ text }) => text.includes(word)),
     },
     cluster: {
@@ -188,7 +188,7 @@ function oldestOf(nodes: readonly NodeSpec[]): string | undefined {
   return nodes.map(({ talos }) => talos).toSorted(compareVersions)[0];
 }
 
-function placeOf({ host, vmid, api }: VirtualMachine): NonNullable<FeatureUse['node']['proxmox']> {
+function proxmoxLocation({ host, vmid, api }: VirtualMachine): NonNullable<FeatureUse['node']['proxmox']> {
   return {
     ...(host === undefined ? {} : { host }),
     ...(vmid === undefined ? {} : { vmid }),

@@ -25,7 +25,7 @@ export interface ParsedFile {
   readonly findings: readonly Finding[];
 }
 
-interface Reading {
+interface ParseContext {
   readonly file: string;
   readonly text: string;
   readonly lines: LineCounter;
@@ -42,7 +42,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     prettyErrors: false,
     customTags: (tags) => [OCTAL, ...tags],
   });
-  const reading: Reading = { file, text, lines, document, outer };
+  const reading: ParseContext = { file, text, lines, document, outer };
   const findings: Finding[] = [];
   const broken = document.errors.filter((error) => error.code !== 'DUPLICATE_KEY');
   const [first] = broken;
@@ -71,7 +71,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
 }
 
 /** Reports aliases without an anchor. The parser ignores them, so their values would be silently missing. */
-function looseAliases(reading: Reading): readonly Finding[] {
+function looseAliases(reading: ParseContext): readonly Finding[] {
   const findings: Finding[] = [];
   visit(reading.document, {
     Alias(_, alias) {
@@ -85,7 +85,7 @@ function looseAliases(reading: Reading): readonly Finding[] {
 }
 
 function syntaxFinding(
-  reading: Reading,
+  reading: ParseContext,
   error: { readonly code: string; readonly message: string; readonly pos: readonly number[] },
 ): Finding {
   const where = positionOf(reading, error.pos[0] ?? 0);
@@ -104,7 +104,7 @@ function syntaxFinding(
   return { severity: 'error', rule, message, hint, where: { file: where.file, line, column } };
 }
 
-function positionOf({ file, lines }: Reading, offset: number): SourcePosition {
+function positionOf({ file, lines }: ParseContext, offset: number): SourcePosition {
   return positionIn(file, lines, offset);
 }
 
@@ -113,11 +113,11 @@ function positionIn(file: string, lines: LineCounter, offset: number): SourcePos
   return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
 }
 
-function originAt(reading: Reading, node: Node, path: Path): Origin {
+function originAt(reading: ParseContext, node: Node, path: Path): Origin {
   return { layer: layerOf(reading.outer, path), where: positionOf(reading, node.range?.[0] ?? 0) };
 }
 
-function treeOf(reading: Reading, node: unknown, path: Path): Tree {
+function treeOf(reading: ParseContext, node: unknown, path: Path): Tree {
   if (isAlias(node)) {
     const target = node.resolve(reading.document);
     return target === undefined ? nullAt(reading, node, path) : treeOf(reading, target, path);
@@ -133,7 +133,7 @@ function treeOf(reading: Reading, node: unknown, path: Path): Tree {
   return { kind: 'scalar', value: null, origin: { layer: layerOf(reading.outer, path) } };
 }
 
-function nullAt(reading: Reading, node: Node, path: Path): ScalarTree {
+function nullAt(reading: ParseContext, node: Node, path: Path): ScalarTree {
   return { kind: 'scalar', value: null, origin: originAt(reading, node, path) };
 }
 
@@ -144,7 +144,7 @@ function scalarOf(value: unknown): ScalarValue {
   return String(value);
 }
 
-function mapTree(reading: Reading, map: YAMLMap, path: Path): MapTree {
+function mapTree(reading: ParseContext, map: YAMLMap, path: Path): MapTree {
   const entries = new Map<string, Entry>();
   const inherited = new Map<string, Entry>();
   for (const pair of map.items) {
@@ -169,7 +169,7 @@ function keyOf(pair: Pair): string {
 }
 
 /** The entries that `<<: *anchor` merges in: YAML's own merge, which the file's own keys override. */
-function mergedIn(reading: Reading, pair: Pair, path: Path): ReadonlyMap<string, Entry> {
+function mergedIn(reading: ParseContext, pair: Pair, path: Path): ReadonlyMap<string, Entry> {
   const value = treeOf(reading, pair.value, path);
   const maps = value.kind === 'list' ? value.items.toReversed() : [value];
   const entries = new Map<string, Entry>();
@@ -183,7 +183,7 @@ function mergedIn(reading: Reading, pair: Pair, path: Path): ReadonlyMap<string,
  * A patch is kept as the text that the person wrote: Talos reads it by its own YAML rules (`0644` is octal there, decimal in YAML 1.2), so
  * it must not pass through our parser. It is written anew only when it has aliases, because they point outside of the text.
  */
-function patchTree(reading: Reading, item: unknown, path: Path): Tree {
+function patchTree(reading: ParseContext, item: unknown, path: Path): Tree {
   if (isScalar(item) && typeof item.value === 'string') {
     const isBlock = item.type === 'BLOCK_LITERAL' || item.type === 'BLOCK_FOLDED';
     const origin = originAt(reading, item, path);
@@ -204,7 +204,7 @@ function patchTree(reading: Reading, item: unknown, path: Path): Tree {
 }
 
 /** Retains only the patch's YAML nodes, not those of the whole file. */
-function writtenPatch({ file, lines, document }: Reading, item: YAMLMap | YAMLSeq): WrittenPatch {
+function writtenPatch({ file, lines, document }: ParseContext, item: YAMLMap | YAMLSeq): WrittenPatch {
   return {
     value: plainYaml(document, item),
     place: (path) => positionIn(file, lines, offsetIn(item, path)),
@@ -226,7 +226,7 @@ export function offsetIn(root: Node | null, path: Path): number {
 }
 
 /** The start of a block scalar's text: the line below its `|`, after the indentation. */
-function blockStart(reading: Reading, offset: number): SourcePosition {
+function blockStart(reading: ParseContext, offset: number): SourcePosition {
   const { file, line } = positionOf(reading, offset);
   const below = reading.text.split('\n')[line] ?? '';
   return { file, line: line + 1, column: below.length - below.trimStart().length + 1 };

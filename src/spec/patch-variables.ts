@@ -24,7 +24,7 @@ export function filledPatch(text: string, variables: ReadonlyMap<string, string>
         const filled = node.value.replaceAll(/\$\{([\w.]+)\}/g, (whole, name: string) => variables.get(name) ?? whole);
         if (filled === node.value) return;
         const isWhole = /^\$\{\w+\}$/.test(node.value) && node.type === 'PLAIN';
-        node.value = isWhole ? wordOf(filled) : filled;
+        node.value = isWhole ? parseScalar(filled) : filled;
         delete node.source;
       },
     });
@@ -48,7 +48,7 @@ export function withNodeValues(node: NodeSpec): NodeSpec {
 }
 
 /** Converts numbers and booleans, because `port: ${PORT}` needs a number. */
-function wordOf(text: string): string | number | boolean {
+function parseScalar(text: string): string | number | boolean {
   if (text === 'true' || text === 'false') return text === 'true';
   return /^(0|[1-9]\d{0,14})$/.test(text) ? Number(text) : text;
 }

@@ -105,7 +105,7 @@ export function consoleOf({ console: own, pikvm, redfish, amt, ipmi }: PowerSpec
 }
 
 /** Whether Ichor can power the machine on without a person. */
-export function startsItself({ wol, shelly, tasmota, command, redfish, ipmi, pikvm, amt }: PowerSpec): boolean {
+export function canPowerOnUnattended({ wol, shelly, tasmota, command, redfish, ipmi, pikvm, amt }: PowerSpec): boolean {
   const device = wol ?? command?.on ?? redfish ?? ipmi ?? pikvm ?? amt;
   return device !== undefined || shelly?.acRestore === true || tasmota?.acRestore === true;
 }
@@ -135,7 +135,7 @@ function deviceOf(
   const pair = typeof credentials === 'object' && 'username' in credentials ? credentials : undefined;
   const secret = parseSecretReference(pair?.password ?? credentials, file);
   return {
-    ...placeOf(kind, address),
+    ...parseDeviceAddress(kind, address),
     ...(secret && { login: { ...optional('username', pair?.username), secret } }),
     ...optional('fingerprint', fingerprint?.replaceAll(/^sha256[:=]|:/gi, '').toLowerCase()),
     ...optional('ca', ca === undefined ? undefined : beside(file, ca)),
@@ -145,7 +145,7 @@ function deviceOf(
   };
 }
 
-function placeOf(kind: DeviceKind, address: string): Pick<Device, 'host' | 'port' | 'isTls'> {
+function parseDeviceAddress(kind: DeviceKind, address: string): Pick<Device, 'host' | 'port' | 'isTls'> {
   const [, scheme, rest = ''] = /^(?:([\w+-]+):\/\/)?([^/]*)/.exec(address) ?? [];
   const isTls = kind !== 'ipmi' && (scheme === undefined ? PORTS[kind].isTls : !scheme.endsWith('http'));
   const usual = PORTS[kind][isTls ? 'tls' : 'plain'];

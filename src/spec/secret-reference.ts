@@ -12,11 +12,14 @@ export function parseSecretReference(value: unknown, file: string): SecretRefere
   const entries = Object.entries(value).filter(([key]) => key !== 'ephemeral');
   const ephemeral = 'ephemeral' in value ? value.ephemeral : false;
   if (typeof ephemeral !== 'boolean') return undefined;
-  const reference = placeOf(entries, file);
+  const reference = parseReferenceTarget(entries, file);
   return reference !== undefined && ephemeral ? { ...reference, isEphemeral: true } : reference;
 }
 
-function placeOf(entries: readonly (readonly [string, unknown])[], file: string): SecretReference | undefined {
+function parseReferenceTarget(
+  entries: readonly (readonly [string, unknown])[],
+  file: string,
+): SecretReference | undefined {
   const [key, content] = entries[0] ?? [];
   if (entries.length !== 1 || key === undefined) return undefined;
   if (key === 'exec') return execReference(content);

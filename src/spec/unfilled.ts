@@ -63,16 +63,16 @@ export function mayBeUnfilled(text: string): boolean {
 const PLACEHOLDER = /(?<!\$)\$\{(?:\{\s*[A-Za-z_][\w.-]*\s*\}|[A-Za-z_][\w.-]*)\}/;
 const VARIABLE = /(?<!\$)\$\{([A-Z][A-Z0-9_]*)\}/g;
 /** Names that Talos itself replaces: `talos.config=https://…?uuid=${uuid}`, and `code` in its OAuth flow. */
-const OF_TALOS: ReadonlySet<string> = new Set(['${uuid}', '${serial}', '${mac}', '${hostname}', '${code}']);
+const TALOS_PLACEHOLDERS: ReadonlySet<string> = new Set(['${uuid}', '${serial}', '${mac}', '${hostname}', '${code}']);
 
 /** Variables that every shell has. */
-const OF_EVERY_SHELL: ReadonlySet<string> = new Set(['HOME', 'HOSTNAME', 'PATH', 'PWD', 'SHELL', 'TMPDIR', 'USER']);
+const SHELL_VARIABLES: ReadonlySet<string> = new Set(['HOME', 'HOSTNAME', 'PATH', 'PWD', 'SHELL', 'TMPDIR', 'USER']);
 
 type Path = readonly (string | number)[];
 
 function placeholdersIn(value: unknown, path: Path, known: ReadonlySet<string>): readonly Unfilled[] {
   if (typeof value === 'string') {
-    const text = value.includes('\n') ? ofText(value, known) : ofWord(value);
+    const text = value.includes('\n') ? placeholderInBlock(value, known) : placeholderInLine(value);
     return text === undefined ? [] : [{ path, text, kind: 'placeholder' }];
   }
   if (Array.isArray(value)) return value.flatMap((item, index) => placeholdersIn(item, [...path, index], known));
@@ -80,20 +80,20 @@ function placeholdersIn(value: unknown, path: Path, known: ReadonlySet<string>):
   return Object.entries(value).flatMap(([key, item]) => placeholdersIn(item, [...path, key], known));
 }
 
-function ofWord(value: string): string | undefined {
+function placeholderInLine(value: string): string | undefined {
   const text = PLACEHOLDER.exec(value)?.[0];
   if (text === undefined) return undefined;
-  return OF_TALOS.has(text) && value.includes('://') ? undefined : text;
+  return TALOS_PLACEHOLDERS.has(text) && value.includes('://') ? undefined : text;
 }
 
 /** Finds a placeholder in multi-line text. Ignores scripts, and variables defined in the text or in the document's environment. */
-function ofText(text: string, known: ReadonlySet<string>): string | undefined {
+function placeholderInBlock(text: string, known: ReadonlySet<string>): string | undefined {
   const [ofNode] = /\$\{ichor\.\w+\}/.exec(text) ?? [];
   if (ofNode !== undefined) return ofNode;
   if (text.includes('#!')) return undefined;
   for (const [placeholder, name = ''] of text.matchAll(VARIABLE)) {
     const isSetHere = new RegExp(`(?:^|[\\s;(])${name}=|\\bname"?: *["']?${name}\\b`).test(text);
-    if (!isSetHere && !known.has(name) && !OF_EVERY_SHELL.has(name)) return placeholder;
+    if (!isSetHere && !known.has(name) && !SHELL_VARIABLES.has(name)) return placeholder;
   }
   return undefined;
 }

@@ -4,7 +4,7 @@ import { mkdir, open, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import type { Journal, JournalRecord, RunSummary } from './journal.ts';
-import { segmentOf } from './paths.ts';
+import { toPathSegment } from './paths.ts';
 
 const SUFFIX = '.ndjson';
 
@@ -76,7 +76,7 @@ async function listRuns(
 ): Promise<readonly RunSummary[]> {
   const starts = new Map(before.map(({ runId, startedAt }) => [runId, startedAt]));
   const runs: RunSummary[] = [];
-  for (const name of await namesIn(join(directory, segmentOf(cluster), 'runs'))) {
+  for (const name of await namesIn(join(directory, toPathSegment(cluster), 'runs'))) {
     const runId = name.slice(0, -SUFFIX.length);
     runs.push({ runId, startedAt: starts.get(runId) || timeOf(await firstRecord(fileOf(directory, cluster, runId))) });
   }
@@ -128,7 +128,7 @@ async function appendLines(path: string, text: string, { flush }: Writing): Prom
 }
 
 function fileOf(directory: string, cluster: string, runId: string): string {
-  return join(directory, segmentOf(cluster), 'runs', `${segmentOf(runId)}${SUFFIX}`);
+  return join(directory, toPathSegment(cluster), 'runs', `${toPathSegment(runId)}${SUFFIX}`);
 }
 
 async function namesIn(directory: string): Promise<readonly string[]> {

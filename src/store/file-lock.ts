@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isProcessAlive, tryFileLock } from '../base/file-lock.ts';
 import { makeFolder } from '../base/written-file.ts';
 import type { LockStore } from './lock.ts';
-import { segmentOf } from './paths.ts';
+import { toPathSegment } from './paths.ts';
 
 export interface FileLockOptions {
   readonly directory: string;
@@ -17,7 +17,7 @@ export interface FileLockOptions {
 export function createFileLocks(options: FileLockOptions): LockStore {
   return {
     async acquire(cluster, owner) {
-      const folder = join(options.directory, segmentOf(cluster));
+      const folder = join(options.directory, toPathSegment(cluster));
       await makeFolder(folder, {
         mode: 0o700,
         hint: 'Ichor keeps locks and journals there. Set XDG_STATE_HOME to a writable folder.',

@@ -9,7 +9,7 @@ import { makeFolder, replaceFile } from '../base/written-file.ts';
 import { createFileJournal } from './file-journal.ts';
 import { createFileLocks, isOwnerGone } from './file-lock.ts';
 import { createFileNotes } from './notes.ts';
-import { segmentOf } from './paths.ts';
+import { toPathSegment } from './paths.ts';
 import type { Store } from './port.ts';
 import { recordText, recordValue, type Records } from './records.ts';
 
@@ -27,7 +27,7 @@ export function createFileStore(directory: string): Store {
 /** Stores records in `<state>/<cluster>/records/NAME.json`. */
 function createFileRecords(directory: string): Records {
   const pathOf = (cluster: string, name: string): string =>
-    join(directory, segmentOf(cluster), 'records', `${segmentOf(name)}.json`);
+    join(directory, toPathSegment(cluster), 'records', `${toPathSegment(name)}.json`);
   let last: Promise<unknown> = Promise.resolve();
   return {
     async read(cluster, name) {

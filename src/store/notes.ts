@@ -3,7 +3,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fieldsOf } from '../base/record.ts';
 import { replaceFile } from '../base/written-file.ts';
-import { segmentOf } from './paths.ts';
+import { toPathSegment } from './paths.ts';
 
 export interface Notes {
   /** Undefined if there is no such note. */
@@ -14,7 +14,7 @@ export interface Notes {
 
 /** Stores notes in `<state>/<cluster>/NAME`. */
 export function createFileNotes(directory: string, cluster: string): Notes {
-  const folder = join(directory, segmentOf(cluster));
+  const folder = join(directory, toPathSegment(cluster));
   return {
     read: (name) =>
       readFile(join(folder, name), 'utf8').catch((reason: unknown) =>

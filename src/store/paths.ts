@@ -14,6 +14,6 @@ export function stateDirectory(places: StatePlaces): string {
 }
 
 /** Turns a cluster or run name into a path segment. Unsafe names are hex-encoded. */
-export function segmentOf(name: string): string {
+export function toPathSegment(name: string): string {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,100}$/.test(name) ? name : `x${Buffer.from(name).toString('hex').slice(0, 200)}`;
 }

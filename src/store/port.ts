@@ -15,10 +15,10 @@ export interface Store {
   notes(cluster: string): Notes;
   readonly records: Records;
   /** Joins the replicas that watch these clusters. Absent where a process watches alone. */
-  divide?(needs: DivisionNeeds): Promise<Division>;
+  divide?(needs: DivisionOptions): Promise<Division>;
 }
 
-export interface DivisionNeeds {
+export interface DivisionOptions {
   readonly clusters: readonly string[];
   /** A busy cluster is not handed to another replica, nor is one whose lock this process holds. */
   isBusyWith(cluster: string): boolean;

@@ -93,7 +93,7 @@ export class Caller {
     };
     try {
       signal.throwIfAborted();
-      await settledBy(signal, read());
+      await raceWithSignal(signal, read());
       return messages;
     } catch (reason) {
       throw this.#failed(reason, request.call, signal);
@@ -108,7 +108,7 @@ export class Caller {
     const deadline = withDeadline(clock, request.options?.timeoutMs ?? request.deadlineMs, request.options?.signal);
     try {
       deadline.signal.throwIfAborted();
-      return await settledBy(deadline.signal, request.run({ signal: deadline.signal, headers: this.#headers }));
+      return await raceWithSignal(deadline.signal, request.run({ signal: deadline.signal, headers: this.#headers }));
     } catch (reason) {
       throw this.#failed(reason, request.call, deadline.signal);
     } finally {
@@ -124,7 +124,7 @@ export class Caller {
       controller.signal.throwIfAborted();
       const messages = request.run({ signal: controller.signal, headers: this.#headers })[Symbol.asyncIterator]();
       for (;;) {
-        const next = await settledBy(controller.signal, messages.next());
+        const next = await raceWithSignal(controller.signal, messages.next());
         if (next.done === true) {
           isOver = true;
           return;
@@ -176,7 +176,7 @@ export class Caller {
     if (probe === undefined) return;
     const signal = options?.signal;
     try {
-      await (signal === undefined ? probe : settledBy(signal, probe));
+      await (signal === undefined ? probe : raceWithSignal(signal, probe));
     } catch (reason) {
       throw this.#failed(reason, call, signal);
     }
@@ -199,7 +199,7 @@ export class Caller {
   async #isAlive(timeoutMs: number): Promise<boolean> {
     const deadline = withDeadline(this.#options.clock, timeoutMs);
     try {
-      await settledBy(deadline.signal, this.client(MachineService).version({}, { signal: deadline.signal }));
+      await raceWithSignal(deadline.signal, this.client(MachineService).version({}, { signal: deadline.signal }));
       return true;
     } catch (reason) {
       const error = talosErrorFrom(reason, { node: this.#options.node, call: 'Version', signal: deadline.signal });
@@ -258,7 +258,7 @@ async function* only<T>(message: T): AsyncGenerator<T> {
  * The promise, or the signal's reason as soon as it is aborted: a transport may take its time to notice. `promise` is never left
  * unhandled.
  */
-function settledBy<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
+function raceWithSignal<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason);
     if (signal.aborted) onAbort();

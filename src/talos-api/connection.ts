@@ -134,7 +134,7 @@ export class NodeConnection {
     this.#sockets.set(socket, undefined);
     socket.once('close', () => this.#sockets.delete(socket));
     try {
-      this.#mode = await verified(socket, { peer: this.#peer, mode: this.#mode }, (fingerprint) => {
+      this.#mode = await verifyPeer(socket, { peer: this.#peer, mode: this.#mode }, (fingerprint) => {
         this.#fingerprint = fingerprint;
       });
     } catch (reason) {
@@ -206,7 +206,7 @@ function whereToDial({ host, port, node }: PeerCheck, dialer: Dialer): SocketAdd
  * the handshake, so this waits for the server's first message (its HTTP/2 settings). Nothing is written before, so that the alert is never
  * lost to a broken pipe.
  */
-async function verified(
+async function verifyPeer(
   socket: TLSSocket,
   { peer, mode }: Expected,
   seen: (fingerprint: () => string) => void,
@@ -245,13 +245,13 @@ interface Expected {
   readonly mode: NodeMode | undefined;
 }
 
-interface Met extends Expected {
+interface Handshake extends Expected {
   readonly socket: TLSSocket;
   readonly fingerprint: () => string;
   readonly subject: string;
 }
 
-function checkIdentity({ socket, peer, mode, fingerprint, subject }: Met): NodeMode {
+function checkIdentity({ socket, peer, mode, fingerprint, subject }: Handshake): NodeMode {
   const { identity, node } = peer;
   const isMaintenance = subject.split('\n').includes(`CN=${MAINTENANCE_NAME}`);
   if (mode === 'maintenance' || (mode === undefined && isMaintenance && !socket.authorized)) {

@@ -2,7 +2,13 @@ import { Code, ConnectError } from '@connectrpc/connect';
 import { describe, expect, it } from 'vitest';
 import { RECORDED_VERSIONS, readRecording } from '../../test/support/recorded-node.ts';
 import { DeadlineExceeded } from '../base/system.ts';
-import { quotable, TALOS_ERROR_CODES, talosErrorFrom, TalosApiError, type TalosErrorCode } from './errors.ts';
+import {
+  redactServerMessage,
+  TALOS_ERROR_CODES,
+  talosErrorFrom,
+  TalosApiError,
+  type TalosErrorCode,
+} from './errors.ts';
 
 const context = { node: 'cp-1 (10.0.4.101:50000)', call: 'Version' };
 
@@ -121,21 +127,21 @@ describe('what is quoted of a refusal', () => {
     const text =
       "this config change can't be applied in immediate mode\ndiff:\n--- a\n+++ b\n-    token: old\n+    token: hunter2\n";
 
-    expect(quotable(text)).not.toContain('hunter2');
-    expect(quotable(text)).toContain("can't be applied in immediate mode");
+    expect(redactServerMessage(text)).not.toContain('hunter2');
+    expect(redactServerMessage(text)).toContain("can't be applied in immediate mode");
   });
 
   it('names unknown keys without their values', () => {
     const text =
       'error decoding document /v1alpha1/ (line 1): unknown keys found during decoding:\nmachine:\n    tokn: hunter2\n    files:\n        - contnt: |\n            hunter3\n        - hunter4\n';
 
-    const quoted = quotable(text);
+    const quoted = redactServerMessage(text);
 
     expect(quoted).toContain('tokn:');
     expect(quoted).toContain('contnt:');
     expect(quoted).not.toMatch(/hunter/);
-    expect(quotable('yaml: unmarshal errors:\n  line 3: cannot unmarshal !!str `hunter5` into int')).not.toMatch(
-      /hunter/,
-    );
+    expect(
+      redactServerMessage('yaml: unmarshal errors:\n  line 3: cannot unmarshal !!str `hunter5` into int'),
+    ).not.toMatch(/hunter/);
   });
 });

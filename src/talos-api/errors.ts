@@ -135,8 +135,9 @@ function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
     if (verdict !== undefined) return verdict;
   }
   const grpc = inner.find((cause) => cause instanceof StatusError || cause instanceof ConnectError);
-  if (grpc !== undefined) return { code: fromStatus(grpc.code, grpc.rawMessage), why: quotable(grpc.rawMessage) };
-  return { code: 'failed', why: quotable(messageOf(reason)) };
+  if (grpc !== undefined)
+    return { code: fromStatus(grpc.code, grpc.rawMessage), why: redactServerMessage(grpc.rawMessage) };
+  return { code: 'failed', why: redactServerMessage(messageOf(reason)) };
 }
 
 /** OpenSSL and Node error codes, with the causes observed against a Go TLS server (test/contract/talos-api.ts). */
@@ -272,7 +273,7 @@ function fromUnknown(text: string): TalosErrorCode {
 const UNKNOWN_KEYS = 'unknown keys found during decoding:';
 
 /** A refused apply quotes parts of the config: keys may be shown, values may be secrets. */
-export function quotable(text: string): string {
+export function redactServerMessage(text: string): string {
   const diff = text.search(/\n(diff:|Config diff:)/);
   const shown = diff < 0 ? text : `${text.slice(0, diff)} (the differences are left out: they may hold secrets)`;
   // go-yaml: "cannot unmarshal !!str `the value` into int".

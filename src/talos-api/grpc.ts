@@ -215,7 +215,7 @@ class Answer {
       const length = rest.readUInt32BE(1);
       if (rest.readUInt8(0) !== 0 || length > this.#maxMessageBytes) {
         this.#stream.close(constants.NGHTTP2_CANCEL);
-        this.#finish(tooMuch(length, this.#maxMessageBytes));
+        this.#finish(frameError(length, this.#maxMessageBytes));
         return;
       }
       if (rest.length < PREFIX_BYTES + length) break;
@@ -282,7 +282,7 @@ function textOf(message: string | readonly string[] | undefined): string {
   }
 }
 
-function tooMuch(length: number, limit: number): StatusError {
+function frameError(length: number, limit: number): StatusError {
   return length > limit
     ? new StatusError(`a message of ${length} bytes is larger than ${limit}`, Code.ResourceExhausted)
     : new StatusError('the answer is compressed, which was not asked for', Code.Internal);

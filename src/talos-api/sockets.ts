@@ -27,7 +27,7 @@ const MAX_MESSAGE_BYTES = 32 * 1024 * 1024;
 
 export function createTalosConnector(options: SocketOptions): TalosConnector {
   const { dialer, leastWallMs = isExact(options) ? 0 : 1_000 } = options;
-  const clock = withLeastWall(options.clock, leastWallMs);
+  const clock = withMinimumWallTime(options.clock, leastWallMs);
   const contexts = new SecureContexts();
   const specs = createSpecReader();
   return {
@@ -72,7 +72,7 @@ class SecureContexts {
 }
 
 /** A clock whose timers also wait for `leastMs` of wall time. */
-function withLeastWall(clock: Clock, leastMs: number): Clock {
+function withMinimumWallTime(clock: Clock, leastMs: number): Clock {
   if (leastMs <= 0) return clock;
   const wall = wallClock;
   return {

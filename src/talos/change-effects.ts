@@ -31,7 +31,7 @@ export type EffectKind =
   /** A document or field that is newer than this program. */
   | 'unknown';
 
-export interface ConfigPlace {
+export interface ConfigFieldChange {
   /** `v1alpha1` for the document without a kind, else `Kind` or `Kind/name`. */
   readonly document: string;
   /** `machine.sysctls.vm.max_map_count`; empty for a whole document. */
@@ -42,7 +42,7 @@ export interface ConfigPlace {
 }
 
 /** `talos` is the version that the machine runs. */
-export function effectOf({ document, path, change, to }: ConfigPlace, talos: string): ChangeEffect {
+export function effectOf({ document, path, change, to }: ConfigFieldChange, talos: string): ChangeEffect {
   const [kind = '', name = ''] = document.split('/', 2);
   if (kind === 'ExtensionServiceConfig') return restart(`ext-${name}`);
   if (kind === 'v1alpha1' && change === 'added' && narrowsEtcd(path, to)) return NETWORK;
@@ -50,7 +50,7 @@ export function effectOf({ document, path, change, to }: ConfigPlace, talos: str
   if (change === 'removed' && (kind === 'KernelModuleConfig' || isWithin(path, 'machine.kernel.modules')))
     return REBOOT;
   const rule = (kind === 'v1alpha1' ? LEGACY : DOCUMENTS).find(([pattern]) =>
-    isWithin(placeOf({ document, path }), pattern),
+    isWithin(rulePath({ document, path }), pattern),
   );
   return rule === undefined ? { kind: 'unknown' } : inMinor(rule[1], talos);
 }
@@ -68,9 +68,9 @@ function narrowsEtcd(path: string, to = ''): boolean {
  * The component that can confirm a live change: the kernel for its parameters, the Node for labels, annotations and taints. For other
  * settings, Ichor only knows that the node accepted them.
  */
-export function reporterOf(difference: Omit<ConfigPlace, 'change'>): 'kernel' | 'node' | undefined {
+export function reporterOf(difference: Omit<ConfigFieldChange, 'change'>): 'kernel' | 'node' | undefined {
   const isOneOf = (patterns: readonly string[]): boolean =>
-    patterns.some((pattern) => isWithin(placeOf(difference), pattern));
+    patterns.some((pattern) => isWithin(rulePath(difference), pattern));
   if (isOneOf(['machine.sysctls', 'machine.sysfs', 'SysctlConfig', 'SysfsConfig'])) return 'kernel';
   return isOneOf(NODE_KEYS) ? 'node' : undefined;
 }
@@ -85,7 +85,7 @@ const NODE_KEYS = [
 ];
 
 /** The path in the form that rule patterns use. */
-function placeOf({ document, path }: Omit<ConfigPlace, 'change'>): string {
+function rulePath({ document, path }: Omit<ConfigFieldChange, 'change'>): string {
   const [kind = ''] = document.split('/', 1);
   return kind === 'v1alpha1' ? path : path === '' ? kind : `${kind}.${path}`;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { diskNewsIn } from './installer-log.ts';
+import { parseInstallerEvent } from './installer-log.ts';
 
 it.each([
   [
@@ -10,7 +10,7 @@ it.each([
   ['starting upgrade: installer_image=x:v1, disk=/dev/sda', 'x:v1'],
   ['INFO starting upgrade {"component": "machined", "installer_image": "x:v1", "disk": "/dev/sda"}', 'x:v1'],
 ])('machined says what it writes: %s', (line, installer) => {
-  expect(diskNewsIn(`2026/01/01 00:00:00 [talos] ${line}`)).toEqual({ kind: 'writing', installer });
+  expect(parseInstallerEvent(`2026/01/01 00:00:00 [talos] ${line}`)).toEqual({ kind: 'writing', installer });
 });
 
 it.each([
@@ -23,7 +23,7 @@ it.each([
   ['reverting failed upgrade, switching to "A"', 'reverted'],
   ['upgrade request received: staged false', undefined],
 ])('machined says how it went: %s', (line, kind) => {
-  expect(diskNewsIn(line)?.kind).toBe(kind);
+  expect(parseInstallerEvent(line)?.kind).toBe(kind);
 });
 
 it.each([
@@ -34,5 +34,5 @@ it.each([
   ['stream rpc error: code = Internal desc = upgrade failed: failed to create task: context canceled', 'not-started'],
   ['stream rpc error: code = Internal desc = upgrade failed: failed to wait for task: EOF', undefined],
 ])('LifecycleService says whether the installer succeeded: %s', (line, kind) => {
-  expect(diskNewsIn(line)?.kind).toBe(kind);
+  expect(parseInstallerEvent(line)?.kind).toBe(kind);
 });

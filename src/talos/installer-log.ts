@@ -3,7 +3,7 @@
  * (siderolabs/talos v1alpha1_sequencer_tasks.go, internal/app/lifecycle, revert.go).
  */
 
-export type DiskNews =
+export type InstallerEvent =
   | { readonly kind: 'writing'; readonly installer: string }
   | { readonly kind: 'written' }
   /** The last announced installer never ran, for example because the caller disconnected. */
@@ -21,7 +21,7 @@ const WRITING = [
 const WRITTEN = /upgrade (?:completed )?successful|upgrade completed\s+\{.*"exit_code": ?0\b/;
 const NOT_STARTED = /desc = upgrade failed: (?:failed to create (?:lease|container|task)|installer image .* not found)/;
 
-export function diskNewsIn(line: string): DiskNews | undefined {
+export function parseInstallerEvent(line: string): InstallerEvent | undefined {
   for (const pattern of WRITING) {
     const installer = pattern.exec(line)?.groups?.['installer'];
     if (installer !== undefined) return { kind: 'writing', installer };

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { TALOS_MINORS } from '../../src/catalog/versions.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
-import { refuseAsTalos } from '../../src/secrets/bundle-check.ts';
+import { assertTalosAcceptsBundle } from '../../src/secrets/bundle-check.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
 import { openOracle } from './oracle.ts';
 
@@ -24,7 +24,7 @@ const BUNDLES: readonly (readonly [string, string])[] = [
 
 function isRefused(text: string): boolean {
   try {
-    refuseAsTalos(parseBundle(text), 'secrets.yaml');
+    assertTalosAcceptsBundle(parseBundle(text), 'secrets.yaml');
     return false;
   } catch {
     return true;

@@ -1,6 +1,6 @@
 /** What a word of `--confirm` allows, and what a user in a terminal is asked. */
 import { expect, test } from 'vitest';
-import { wordOf, type Consent } from '../../src/lifecycle/core/consent/consent.ts';
+import { consentToken, type Consent } from '../../src/lifecycle/core/consent/consent.ts';
 import { edited, FILE, patched } from '../support/edited-cluster.ts';
 
 const NEEDS_REBOOT = `${FILE.replace('w-1: { role', 'w-1: { patches: [{ machine: { env: { GRPC_GO_LOG_SEVERITY_LEVEL: info } } }], role')}`;
@@ -66,7 +66,7 @@ test.each([
   const run = await edited(text, { askConsent: async (consents) => asked.push(...consents) > 0 && answer });
 
   expect(await run.apply()).toMatchObject({ exit });
-  expect(asked.map(wordOf)).toEqual(['reboot:cp-1', 'reboot:w-1']);
+  expect(asked.map(consentToken)).toEqual(['reboot:cp-1', 'reboot:w-1']);
 });
 
 test('a run that can write no Lease says so, or is refused where the operation needs one', async () => {

@@ -1,6 +1,6 @@
 /** The drill of the VIP on simulated machines: the address moves, and the node that had it runs its config of before afterwards. */
 import { expect, test } from 'vitest';
-import { readHeldConfigs, isTried } from '../../src/talos-api/resources/machine-config.ts';
+import { readHeldConfigs, isInTryMode } from '../../src/talos-api/resources/machine-config.ts';
 import { drillVip, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const VIP = '10.0.4.100';
@@ -41,7 +41,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   const watched = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]), { inside: cluster, onEvent });
   await expect(drillVip(watched, stop.signal)).rejects.toThrow();
   const stopped = await cluster.ask(second, (session) => readHeldConfigs(session));
-  expect(stopped && isTried(stopped)).toBe(false);
+  expect(stopped && isInTryMode(stopped)).toBe(false);
   expect((await cluster.plan()).plan.steps).toEqual([]);
 }, 900_000);
 

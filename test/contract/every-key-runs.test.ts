@@ -3,7 +3,7 @@
  * default one key of each entry of the table is tried. `ICHOR_EVERY_KEY=1` tries all.
  */
 import { expect, it } from 'vitest';
-import { nothingText } from '../../src/app/views/plan-outcomes.ts';
+import { emptyPlanText } from '../../src/app/views/plan-outcomes.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import { pendingDifferences } from '../../src/lifecycle/core/plan/plan.ts';
 import { KEY_READ_BACKS, readBackOfKey } from '../../src/observe/key-read-backs.ts';
@@ -68,7 +68,7 @@ function withDataDisks(machine: MachineDefinition): MachineDefinition {
 /** The plan's steps, differences and findings; nothing if it says that every node matches the file. */
 async function objections(world: OperatorWorld): Promise<readonly string[]> {
   const { plan, observation } = await world.plan();
-  const isPraise = nothingText({ plan, observation, cluster: world.cluster }).includes('every node matches');
+  const isPraise = emptyPlanText({ plan, observation, cluster: world.cluster }).includes('every node matches');
   return [...plan.steps, ...pendingDifferences(plan), ...(isPraise ? [] : plan.findings)].map((one) =>
     JSON.stringify(one),
   );

@@ -5,7 +5,7 @@ import { handOver } from '../../src/kubernetes/addons/hand-over.ts';
 import { installedAddons, readInventory } from '../../src/kubernetes/addons/inventory.ts';
 import { ownerOf } from '../../src/kubernetes/addons/owner.ts';
 import { removeAddon } from '../../src/kubernetes/addons/remove.ts';
-import { lookAtManifests, syncManifests } from '../../src/kubernetes/bootstrap-manifests.ts';
+import { compareManifests, syncManifests } from '../../src/kubernetes/bootstrap-manifests.ts';
 import { readKeptSecrets } from '../../src/kubernetes/kept-secrets.ts';
 import { objects } from '../../src/kubernetes/objects.ts';
 import type {
@@ -137,7 +137,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       expect((await get(made[0][0]))?.['data']).toEqual({ a: '1' });
       expect((await get(made[1][0]))?.['data']).toEqual({ a: 'bmV3' });
       expect(JSON.stringify((await get(made[2][0]))?.['spec'])).toMatch(/^(?!.*"B").*"A"/);
-      const looks = await on((server) => lookAtManifests(server, manifests, {}));
+      const looks = await on((server) => compareManifests(server, manifests, {}));
       expect(looks.map(({ state, isCreated }) => [state, isCreated])).toEqual(made.map(() => ['same', undefined]));
     });
 

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { networkDialer } from '../../src/base/proxy-routes.ts';
 import { createScaledClock, sleep, systemRandom, wallClock, type Clock } from '../../src/base/system.ts';
-import { createServerLook } from '../../src/kubernetes/server-look.ts';
+import { createServerInspector } from '../../src/kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import { createKubernetesServer } from '../../src/sim/transports/kubernetes-server.ts';
@@ -91,7 +91,7 @@ describe.each([
 
     expect(await session.nodes()).toMatchObject([{ name: 'cp-1' }]);
     expect(proxy.asked).toHaveLength(tunnels);
-    expect(await createServerLook({ ...parts, caPem: authority.crt })('10.0.4.101', 6443, signal)).toMatchObject({
+    expect(await createServerInspector({ ...parts, caPem: authority.crt })('10.0.4.101', 6443, signal)).toMatchObject({
       isOurs: true,
     });
   });

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
 import { once } from '../../src/base/once.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
-import { whyMoved, withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
+import { whyPlanIsStale, withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 import type { Operation } from '../../src/lifecycle/core/runner/operation.ts';
 import { anyOperation, OPERATION_NAMES, runConsenting } from '../support/any-operation.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
@@ -149,7 +149,7 @@ test('a plan that an earlier release saved without its backup step is still acce
   const { plan } = await (await three.open({}, 'image: { extensions: [iscsi-tools] }\n')).plan();
 
   expect(plan.steps[0]?.kind).toBe('save-etcd');
-  expect(whyMoved({ ...plan, steps: withoutPrecautions(plan.steps) }, plan)).toBeUndefined();
+  expect(whyPlanIsStale({ ...plan, steps: withoutPrecautions(plan.steps) }, plan)).toBeUndefined();
 });
 
 test('only apply and rebuild run their steps themselves', () => {

@@ -7,7 +7,7 @@ import { parseWorld } from '../../src/base/world.ts';
 import { readObservationFile } from '../../src/cli/observation-file.ts';
 import { readPlanFile } from '../../src/cli/plan-file.ts';
 import { readBundle } from '../../src/images/bundle/bundle.ts';
-import { openStanding } from '../../src/netboot/boot/standing.ts';
+import { openDiskStateStore } from '../../src/netboot/boot/standing.ts';
 import { readTimelines } from '../../src/netboot/boot/timeline-journal.ts';
 import { openServerJournal } from '../../src/netboot/http/journal.ts';
 import { createFileJournal } from '../../src/store/file-journal.ts';
@@ -31,7 +31,7 @@ it.each<[string, () => unknown]>([
   ['bundle.json', () => readBundle(folder.path())],
   ['lock', () => tryFileLock(folder.path('lock'), owner, () => true)],
   ['lab/runs/0123.ndjson', () => journal().read('lab', '0123')],
-  ['lab/runs/netboot.ndjson', () => openStanding({ journal: journal(), cluster, now: () => 0 })],
+  ['lab/runs/netboot.ndjson', () => openDiskStateStore({ journal: journal(), cluster, now: () => 0 })],
   ['lab/runs/netboot-machines.ndjson', () => readTimelines(journal(), 'lab')],
   ['lab/runs/config-server.ndjson', () => openServerJournal(journal(), cluster)],
 ])('%s of a newer Ichor is refused by name, and left as it is', async (file, read) => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { wantedImages } from '../../src/images/node-image.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
-import { comparedAnew } from '../../src/observe/observer/offline.ts';
+import { recompareConfigs } from '../../src/observe/observer/offline.ts';
 import { isEmpty } from '../../src/lifecycle/core/plan/plan.ts';
 import { planCluster } from '../../src/lifecycle/apply/planner.ts';
 import { wantedConfigs } from '../../src/app/runs/session.ts';
@@ -74,7 +74,7 @@ async function offlinePlan(run: OperatorWorld, seen = run) {
   const rendered = wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
   const digest = createDigest('offline');
   const configs = await seen.using((opened) => opened.redactedConfigs(new AbortController().signal));
-  const observation = await comparedAnew((await seen.plan()).observation, configs, { rendered, digest });
+  const observation = await recompareConfigs((await seen.plan()).observation, configs, { rendered, digest });
   const input = { cluster, rendered, images: wantedImages(cluster), observation, now: observation.at, digest };
   return planCluster({ ...input, confirmed: new Set(['cp-1']) });
 }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { sleep, systemRandom } from '../../src/base/system.ts';
-import { openStanding } from '../../src/netboot/boot/standing.ts';
+import { openDiskStateStore } from '../../src/netboot/boot/standing.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall } from '../../src/sim/power/devices.ts';
@@ -327,7 +327,7 @@ describe('ichor power boot --wipe', () => {
     const { ichor, stop, folder, clock } = await running();
     await stop('w-1');
     const cluster = { name: 'home', id: (await secrets()).cluster.id };
-    const server = await openStanding({
+    const server = await openDiskStateStore({
       journal: createFileJournal(folder.path('state')),
       cluster,
       now: () => clock.now(),

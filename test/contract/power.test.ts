@@ -5,7 +5,7 @@ import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
 import { createRelayedWire } from '../../src/providers/power/relayed-wire.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall, type DeviceOptions } from '../../src/sim/power/devices.ts';
-import type { IpmiHabit } from '../../src/sim/power/other-devices.ts';
+import type { IpmiQuirk } from '../../src/sim/power/other-devices.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
 import type { Cluster, NodeSpec } from '../../src/spec/model.ts';
@@ -230,7 +230,7 @@ describe('power control', () => {
   });
 
   it('waits for a free IPMI session, and says so if none comes', async () => {
-    const ipmi: IpmiHabit[] = ['no-sessions'];
+    const ipmi: IpmiQuirk[] = ['no-sessions'];
     const { power, run, clock } = await open(IPMI, { ipmi });
 
     await expect(run(power.control.on(CALL))).rejects.toThrow('no free session');

@@ -1,6 +1,6 @@
 /** "Every node matches the file" is observed, and a plan claims nothing about what it could not see. */
 import { describe, expect, test } from 'vitest';
-import { goalOf, nothingText, outcomeRows } from '../../src/app/views/plan-outcomes.ts';
+import { goalOf, emptyPlanText, outcomeRows } from '../../src/app/views/plan-outcomes.ts';
 import { pendingDifferences } from '../../src/lifecycle/core/plan/plan.ts';
 import { apiServerAt } from '../../src/sim/transports/reach.ts';
 import { broughtUp, edited, FILE, patched, rulesOf } from '../support/edited-cluster.ts';
@@ -17,7 +17,7 @@ async function screenOf(world: OperatorWorld): Promise<string> {
   return (
     pendingDifferences(scene.plan)
       .map(({ why }) => why)
-      .join('\n') || nothingText(scene)
+      .join('\n') || emptyPlanText(scene)
   );
 }
 

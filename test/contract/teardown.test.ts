@@ -11,7 +11,7 @@ import { createMemoryNotes } from '../support/memory-store.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { wipeAndRestart } from '../../src/sim/machine/power.ts';
-import { wordsFor } from '../../src/lifecycle/core/consent/consent.ts';
+import { consentTokens } from '../../src/lifecycle/core/consent/consent.ts';
 
 const { rebuild, rebuildAll, destroy, destroyAll } = operations;
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];
@@ -441,7 +441,7 @@ describe('`destroy:CLUSTER/system-disks`', () => {
 
     const scripted = await run(await operatorWorld(text, { inside, confirmed: [WORD] }), operation);
     const typed = await run(await operatorWorld(text, { inside }), operation, {
-      askConsent: async (consents) => questions.push(wordsFor(consents)) > 0,
+      askConsent: async (consents) => questions.push(consentTokens(consents)) > 0,
     });
 
     expect(scripted).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm erase:w-1/scsi1`') });

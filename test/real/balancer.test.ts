@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { balancerProblems, lookAtBalancer } from '../../src/kubernetes/balancer-look.ts';
-import { createServerLook } from '../../src/kubernetes/server-look.ts';
+import { balancerProblems, inspectBalancer } from '../../src/kubernetes/balancer-look.ts';
+import { createServerInspector } from '../../src/kubernetes/server-look.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import type { PemPair } from '../../src/pki/pem.ts';
@@ -88,7 +88,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
       const port = await freePort();
       running?.kill();
       running = start(program, renderBalancer(cluster, program), { folder, port, backends: backends.map(portOf) });
-      const look = createServerLook({
+      const look = createServerInspector({
         clock: wallClock,
         caPem: authority.crt,
         dialer: {
@@ -97,7 +97,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
       });
       const { signal } = new AbortController();
       await expect.poll(() => look(BALANCER, 6443, signal), { timeout: 10_000 }).toBeDefined();
-      const seen = await lookAtBalancer(
+      const seen = await inspectBalancer(
         { endpoint: { host: BALANCER, port: 6443 }, controlPlanes: PLANES, look },
         signal,
       );

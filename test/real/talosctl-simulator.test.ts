@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { PARTS_IN_ORDER } from '../../src/lifecycle/kubernetes-upgrade/plan-kubernetes-upgrade.ts';
+import { COMPONENT_ORDER } from '../../src/lifecycle/kubernetes-upgrade/plan-kubernetes-upgrade.ts';
 import type { MachineSummary } from '../../src/sim/simulation.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
 import { makeCluster, makeConfig, makeMachine, talosCredentials, type TestCluster } from '../contract/sim-support.ts';
@@ -236,7 +236,7 @@ function suite(talosctl: string, talos: string): void {
     const text = await ask('-n', '10.0.4.101', 'upgrade-k8s', '--to', '1.36.4', '--dry-run');
 
     expect(text).toContain('automatically detected the lowest Kubernetes version 1.36.3');
-    expect([...text.matchAll(/^updating "?([a-z-]+)"? to version/gm)].map(([, part]) => part)).toEqual(PARTS_IN_ORDER);
+    expect([...text.matchAll(/^updating "?([a-z-]+)"? to version/gm)].map(([, part]) => part)).toEqual(COMPONENT_ORDER);
     expect(text.match(/update kube-apiserver: v?1\.36\.3 -> 1\.36\.4/g)).toHaveLength(3);
     expect(text).toMatch(/updating manifests \(dry run\)\n[^]*DaemonSet\/kube-system\/kube-proxy/);
   });

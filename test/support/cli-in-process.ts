@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runWords } from '../../src/cli/application.ts';
+import { runCommandLine } from '../../src/cli/application.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { say } from '../../src/cli/output.ts';
@@ -22,7 +22,7 @@ export async function runInProcess(
 ): Promise<CommandResult> {
   const { context, written } = silentContext(folder, env);
   Object.assign(context, parts);
-  await runWords(args, context);
+  await runCommandLine(args, context);
   const code = Number(context.process.exitCode ?? 0);
   // As src/cli/run.ts has it for failures of the parser.
   return { code: code < 0 ? 1 : code, ...written };

@@ -36,7 +36,7 @@ import { apiServerAt, isOpenAt, KUBERNETES_PORT, machineAt } from '../../src/sim
 import type { ImageContent } from '../../src/sim/machine/turn.ts';
 import type { Latencies } from '../../src/sim/latencies.ts';
 import type { ProxmoxDefinition } from '../../src/sim/proxmox/definition.ts';
-import { twinOf } from '../../src/sim/proxmox/from-cluster.ts';
+import { simulatedInfrastructure } from '../../src/sim/proxmox/from-cluster.ts';
 import { createSimulatedProxmox, type SimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
@@ -481,7 +481,7 @@ function startMachines(
   options: WorldOptions & Pick<OperatorWorld, 'images' | 'factories'>,
 ): Pick<OperatorWorld, 'simulation' | 'proxmox'> {
   const { machine = (made) => made, proxmox: change = (made) => made, latencies = {}, images, factories } = options;
-  const simulated = twinOf(cluster, {
+  const simulated = simulatedInfrastructure(cluster, {
     imageOf: (node) => imageOf(cluster, node),
     isoOf: (node) => bootImage(cluster, node).iso,
     hasImage: factories.hasImage,

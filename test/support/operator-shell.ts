@@ -10,7 +10,7 @@ import { imageContents, rememberNamed } from '../../src/cli/cluster/image-conten
 import { imageOf } from '../../src/images/node-image.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { createSimFactories } from '../../src/sim/factory/factories.ts';
-import { twinOf } from '../../src/sim/proxmox/from-cluster.ts';
+import { simulatedInfrastructure } from '../../src/sim/proxmox/from-cluster.ts';
 import { createSimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
 import { createSimulation } from '../../src/sim/simulation.ts';
 import { witnessOf } from '../talos/lab/simulated-backend.ts';
@@ -38,7 +38,7 @@ export async function operatorShell(text: string) {
   const clock = createBusyClock();
   const [factories, images] = [createSimFactories(clock), new Map(imageContents(cluster))];
   rememberNamed(cluster, factories);
-  const twin = twinOf(cluster, {
+  const twin = simulatedInfrastructure(cluster, {
     imageOf: (node) => imageOf(cluster, node),
     isoOf: (node) => bootImage(cluster, node).iso,
     hasImage: factories.hasImage,

@@ -1,10 +1,17 @@
 /** Finds the charts that Argo CD renders: in Applications, and in ApplicationSets whose only variables are repository folders. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, inside, valuesIn, type GitDocument, type GitFiles, type HeldChart } from './held-chart.ts';
+import {
+  chartAt,
+  resolveInRepository,
+  valuesIn,
+  type GitDocument,
+  type GitFiles,
+  type GitChart,
+} from './held-chart.ts';
 import { dependencies, dependenciesOf } from './outer-chart.ts';
 
-export function argoCharts(documents: readonly GitDocument[], files: GitFiles): readonly HeldChart[] {
+export function argoCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap(({ file, fields }) => {
     const kind = textField(fields, 'kind') ?? '';
     if (!(textField(fields, 'apiVersion') ?? '').startsWith('argoproj.io/')) return [];
@@ -20,13 +27,13 @@ interface ManifestSource {
   readonly files: GitFiles;
 }
 
-function chartsOf(application: Fields, { kind, file, files }: ManifestSource): readonly HeldChart[] {
+function chartsOf(application: Fields, { kind, file, files }: ManifestSource): readonly GitChart[] {
   const name = textField(fieldsOf(application['metadata']), 'name') ?? '';
   const spec = fieldsOf(application['spec']);
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
   return sources.flatMap((source) => {
     const [chart, repository] = [textField(source, 'chart'), textField(source, 'repoURL')];
-    const folder = chart === undefined ? inside('', textField(source, 'path') ?? '') : undefined;
+    const folder = chart === undefined ? resolveInRepository('', textField(source, 'path') ?? '') : undefined;
     const helm = fieldsOf(source['helm']);
     const version = textField(source, 'targetRevision');
     const { values, unknown } = valuesOf(helm, { sources, files, ...(folder === undefined ? {} : { folder }) });
@@ -108,8 +115,8 @@ function valuesOf(
     // `$ref/path` is a file of another source of the same Application; any other one is beside the chart.
     const [, reference, path = ''] = /^\$([^/]+)\/(.*)$/.exec(written) ?? [];
     const isHere = reference !== undefined && sources.some((source) => source['ref'] === reference);
-    const beside = folder !== undefined && reference === undefined ? inside(folder, written) : undefined;
-    const text = files.get((isHere ? inside('', path) : beside) ?? '');
+    const beside = folder !== undefined && reference === undefined ? resolveInRepository(folder, written) : undefined;
+    const text = files.get((isHere ? resolveInRepository('', path) : beside) ?? '');
     if (text !== undefined) values = merge(values, valuesIn(text));
     else if (helm['ignoreMissingValueFiles'] !== true) unknown.push(`the values file ${written}`);
   }

@@ -1,11 +1,11 @@
 /** Charts that Flux installs: HelmReleases with their HelmRepository or OCIRepository. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, folderOf, inside, isBelow, valuesIn } from './held-chart.ts';
-import type { GitDocument, GitFiles, HeldChart } from './held-chart.ts';
+import { chartAt, folderOf, resolveInRepository, isBelow, valuesIn } from './held-chart.ts';
+import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
 import { dependencies } from './outer-chart.ts';
 
-export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly HeldChart[] {
+export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap((document) => {
     const { file, fields } = document;
     if (!isOf(fields, 'HelmRelease', 'helm.toolkit.fluxcd.io')) return [];
@@ -44,7 +44,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
 function folderOfChart(spec: Fields): string | undefined {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec']);
   if (fieldsOf(chart['sourceRef'])['kind'] !== 'GitRepository') return undefined;
-  return inside('', textField(chart, 'chart') ?? '');
+  return resolveInRepository('', textField(chart, 'chart') ?? '');
 }
 
 function isOf(fields: Fields, kind: string, group: string): boolean {
@@ -52,7 +52,7 @@ function isOf(fields: Fields, kind: string, group: string): boolean {
 }
 
 interface FoundSource {
-  readonly chart: Pick<HeldChart['source'], 'chart' | 'repository'>;
+  readonly chart: Pick<GitChart['source'], 'chart' | 'repository'>;
   readonly version?: string;
 }
 
@@ -89,7 +89,7 @@ function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocum
     const spec = fieldsOf(other.fields['spec']);
     const isOver =
       isOf(other.fields, 'Kustomization', 'kustomize.toolkit.fluxcd.io') &&
-      isBelow(inside('', textField(spec, 'path') ?? '') ?? '', file);
+      isBelow(resolveInRepository('', textField(spec, 'path') ?? '') ?? '', file);
     const namespace = isOver ? textField(spec, 'targetNamespace') : undefined;
     return namespace === undefined ? [] : [namespace];
   });
@@ -144,7 +144,7 @@ function configMapText(
     for (const entry of listField(generator, 'files').map(String)) {
       const [first = '', path = first] = entry.split('=');
       const own = entry.includes('=') ? first : first.split('/').at(-1);
-      if (own === key) return files.get(inside(folderOf(other.file), path) ?? '');
+      if (own === key) return files.get(resolveInRepository(folderOf(other.file), path) ?? '');
     }
   }
   return undefined;

@@ -3,7 +3,7 @@ import { kubernetesDocuments } from '../../kubernetes/yaml.ts';
 import { isRecord, type Fields } from '../../base/record.ts';
 import type { ChartSource } from '../recipe.ts';
 
-export interface HeldChart {
+export interface GitChart {
   /** `HelmRelease cilium (apps/cilium/release.yaml)` */
   readonly place: string;
   /** The path within the repository. */
@@ -37,7 +37,7 @@ export function valuesIn(text: string | undefined): Fields {
 }
 
 /** Resolves a path: `a/b` and `../c` give `a/c`. Undefined if the result is outside the repository. */
-export function inside(folder: string, path: string): string | undefined {
+export function resolveInRepository(folder: string, path: string): string | undefined {
   const parts: string[] = [];
   for (const part of [...(path.startsWith('/') ? [] : folder.split('/')), ...path.split('/')]) {
     if (part === '' || part === '.') continue;

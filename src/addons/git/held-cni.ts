@@ -9,8 +9,8 @@ import { missingForTalos } from '../cilium.ts';
 import { argoCharts } from './argo-charts.ts';
 import { fluxCharts } from './flux-charts.ts';
 import { fillIn, fluxVariables } from './flux-variables.ts';
-import { documentsOf, folderOf, inside, isBelow } from './held-chart.ts';
-import type { GitDocument, GitFiles, HeldChart } from './held-chart.ts';
+import { documentsOf, folderOf, resolveInRepository, isBelow } from './held-chart.ts';
+import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
 import { dependencies } from './outer-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
 
@@ -18,7 +18,7 @@ export type CniInGit =
   | { readonly kind: 'none' }
   /** The CNI is in Git, but Ichor cannot work out how it will be rendered. */
   | { readonly kind: 'unclear'; readonly why: string }
-  | { readonly kind: 'held'; readonly chart: HeldChart; readonly summary: HeldCniSummary };
+  | { readonly kind: 'held'; readonly chart: GitChart; readonly summary: HeldCniSummary };
 
 /** Omits the values, which may contain secrets. */
 export interface HeldCniSummary {
@@ -54,13 +54,13 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const known = variables === undefined ? documents : documentsIn(texts);
   const named = [argoCharts, fluxCharts, kustomizeCharts]
     .flatMap((read) => read(known, texts))
-    .filter(({ source }) => lastOf(source.chart) === chartNameOf(wants));
-  const found = different(named.length > 1 ? ofThisCluster(named, known, repository.path) : named);
+    .filter(({ source }) => lastPathSegment(source.chart) === chartNameOf(wants));
+  const found = distinctCharts(named.length > 1 ? ofThisCluster(named, known, repository.path) : named);
   const [first, second] = found;
   if (first === undefined) return loneChart(chartNameOf(wants), files);
   if (second !== undefined)
     return { kind: 'unclear', why: `it has several that differ: ${found.map(({ place }) => place).join(', ')}` };
-  return completed(first, wants, cluster);
+  return resolveVariables(first, wants, cluster);
 }
 
 /** Detects a wrapper chart around the CNI that nothing in the repository installs. Its release name and values are unknown. */
@@ -68,14 +68,14 @@ function loneChart(name: string, files: GitFiles): CniInGit {
   const found = [...files.keys()].find(
     (file) =>
       /(^|\/)Chart\.yaml$/.test(file) &&
-      dependencies(folderOf(file), files, {}).some(({ chart }) => lastOf(chart.chart) === name),
+      dependencies(folderOf(file), files, {}).some(({ chart }) => lastPathSegment(chart.chart) === name),
   );
   if (found === undefined) return { kind: 'none' };
   return { kind: 'unclear', why: `${found} depends on ${name}, and no Application or HelmRelease there installs it` };
 }
 
 /** Fills each unresolved variable from the cluster file's value at the same path, if there is one. */
-function completed(found: HeldChart, wants: CniWants, cluster: Cluster): CniInGit {
+function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): CniInGit {
   const open: string[] = [...found.unknown];
   const values = filledFrom(found.source.values, wants.values ?? {}, { path: '', open });
   const chart = { ...found, source: { ...found.source, values } };
@@ -128,36 +128,32 @@ function differentKeys(written: Fields, held: Fields, path: string): readonly st
 }
 
 function chartNameOf({ product, chart }: CniWants): string {
-  if (product === 'chart') return lastOf(chart?.name ?? '');
+  if (product === 'chart') return lastPathSegment(chart?.name ?? '');
   return product === 'calico' ? 'tigera-operator' : product;
 }
 
-function lastOf(path: string): string {
+function lastPathSegment(path: string): string {
   return path.replace(/\/+$/, '').split('/').at(-1) ?? path;
 }
 
 /** The same chart may be in the repository twice, as in a folder for the first install. */
-function different(charts: readonly HeldChart[]): readonly HeldChart[] {
-  const keyOf = ({ version, source, unknown }: HeldChart): string => JSON.stringify([version, source, unknown]);
+function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
+  const keyOf = ({ version, source, unknown }: GitChart): string => JSON.stringify([version, source, unknown]);
   return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
 }
 
 /** A repository may serve several clusters. Keeps the charts reachable from this cluster's root Application or Kustomization. */
-function ofThisCluster(
-  charts: readonly HeldChart[],
-  documents: readonly GitDocument[],
-  path = '',
-): readonly HeldChart[] {
-  const folders = new Set([inside('', path) ?? '']);
+function ofThisCluster(charts: readonly GitChart[], documents: readonly GitDocument[], path = ''): readonly GitChart[] {
+  const folders = new Set([resolveInRepository('', path) ?? '']);
   // The set grows during iteration.
   for (const folder of folders)
     for (const { file, fields } of documents)
-      if (isBelow(folder, file)) for (const next of ledTo(file, fields)) folders.add(next);
+      if (isBelow(folder, file)) for (const next of referencedPaths(file, fields)) folders.add(next);
   const reached = charts.filter(({ file }) => [...folders].some((folder) => isBelow(folder, file)));
   return reached.length === 0 ? charts : reached;
 }
 
-function ledTo(file: string, fields: Fields): readonly string[] {
+function referencedPaths(file: string, fields: Fields): readonly string[] {
   const spec = fieldsOf(fields['spec']);
   const api = textField(fields, 'apiVersion') ?? '';
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
@@ -170,8 +166,8 @@ function ledTo(file: string, fields: Fields): readonly string[] {
     ? ['resources', 'components', 'bases'].flatMap((key) => listField(fields, key).map(String))
     : [];
   return [
-    ...ofRoot.flatMap((path) => (path === undefined ? [] : (inside('', path) ?? []))),
-    ...beside.flatMap((path) => (path.includes('://') ? [] : (inside(folderOf(file), path) ?? []))),
+    ...ofRoot.flatMap((path) => (path === undefined ? [] : (resolveInRepository('', path) ?? []))),
+    ...beside.flatMap((path) => (path.includes('://') ? [] : (resolveInRepository(folderOf(file), path) ?? []))),
   ];
 }
 

@@ -1,9 +1,17 @@
 /** Charts that kustomize renders: `helmCharts` of a kustomization. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, folderOf, inside, valuesIn, type GitDocument, type GitFiles, type HeldChart } from './held-chart.ts';
+import {
+  chartAt,
+  folderOf,
+  resolveInRepository,
+  valuesIn,
+  type GitDocument,
+  type GitFiles,
+  type GitChart,
+} from './held-chart.ts';
 
-export function kustomizeCharts(documents: readonly GitDocument[], files: GitFiles): readonly HeldChart[] {
+export function kustomizeCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap(({ file, fields }) =>
     listField(fields, 'helmCharts')
       .filter(isRecord)
@@ -36,7 +44,7 @@ interface KustomizeFolder {
 }
 
 function textAt(path: string, { folder, files }: KustomizeFolder): string | undefined {
-  return files.get(inside(folder, path) ?? '');
+  return files.get(resolveInRepository(folder, path) ?? '');
 }
 
 function filesOf(entry: Fields): readonly string[] {

@@ -1,10 +1,10 @@
 /** Wrapper charts in the repository. A dependency renders as it would on its own, given the values that the wrapper has under its name. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, valuesIn, type GitFiles, type HeldChart } from './held-chart.ts';
+import { chartAt, valuesIn, type GitFiles, type GitChart } from './held-chart.ts';
 
 export interface Dependency {
-  readonly chart: Pick<HeldChart['source'], 'chart' | 'repository'>;
+  readonly chart: Pick<GitChart['source'], 'chart' | 'repository'>;
   readonly version?: string;
   readonly values: Fields;
   readonly unknown: readonly string[];

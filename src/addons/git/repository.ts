@@ -11,7 +11,7 @@ import { timeoutSignal } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { GitFiles } from './held-chart.ts';
 
-export interface GitOrder {
+export interface GitFetchOptions {
   readonly repo: string;
   /** Branch, tag or commit. */
   readonly revision: string;
@@ -50,7 +50,7 @@ export async function readCheckout(folder: string): Promise<GitFiles> {
   return files;
 }
 
-export async function fetchRepository(order: GitOrder, signal: AbortSignal): Promise<GitFiles> {
+export async function fetchRepository(order: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-git-'));
   const agents: { end?: () => void } = {};
   try {
@@ -88,7 +88,7 @@ function withoutPassword(text: string): string {
 export function passwordHelper({
   username,
   password,
-}: Pick<GitOrder, 'username' | 'password'>): Readonly<Record<string, string>> {
+}: Pick<GitFetchOptions, 'username' | 'password'>): Readonly<Record<string, string>> {
   if (password === undefined) return {};
   const helper = '!f() { echo "username=$ICHOR_GIT_USER"; echo "password=$ICHOR_GIT_PASSWORD"; }; f';
   return {
@@ -110,7 +110,7 @@ interface SshPlace {
 }
 
 async function sshSettings(
-  { sshKey, knownHosts, env }: GitOrder,
+  { sshKey, knownHosts, env }: GitFetchOptions,
   { folder, agents, signal }: SshPlace,
 ): Promise<Readonly<Record<string, string>>> {
   const hosts = join(folder, 'known_hosts');

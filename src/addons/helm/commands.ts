@@ -1,11 +1,11 @@
 /** The Helm commands that Ichor uses. They mean the same to Helm 3.14 and later, and to Helm 4. */
 import { servedApis } from '../../kubernetes/addons/kinds.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
-import type { KubernetesSession, Manifest, ObjectPlace } from '../../kubernetes/port.ts';
+import type { KubernetesSession, Manifest, NamespacedName } from '../../kubernetes/port.ts';
 import type { ChartSource } from '../recipe.ts';
 import type { Helm, HelmCommand } from './port.ts';
 
-export interface ChartOrder extends ChartSource {
+export interface ChartRequest extends ChartSource {
   readonly version: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export function isLocalChart({ chart, repository }: ChartSource): boolean {
   return repository === undefined && !chart.includes('://');
 }
 
-function chartArguments({ release, chart, namespace, repository, version }: ChartOrder): readonly string[] {
+function chartArguments({ release, chart, namespace, repository, version }: ChartRequest): readonly string[] {
   return [
     release,
     chart,
@@ -36,7 +36,7 @@ function chartArguments({ release, chart, namespace, repository, version }: Char
 
 export async function previewChart(
   helm: Helm,
-  source: ChartOrder,
+  source: ChartRequest,
   session: KubernetesSession,
   signal: AbortSignal,
 ): Promise<ChartPreview> {
@@ -53,7 +53,7 @@ export async function previewChart(
 /** The version in the `Chart.yaml` that Helm would use. */
 export async function chartVersion(
   helm: Helm,
-  source: ChartOrder,
+  source: ChartRequest,
   session: KubernetesSession,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -63,16 +63,16 @@ export async function chartVersion(
 }
 
 /** Helm does not wait for pods: the step observes them. */
-export function upgradeCommand(source: ChartOrder, labels: Readonly<Record<string, string>>): HelmCommand {
+export function upgradeCommand(source: ChartRequest, labels: Readonly<Record<string, string>>): HelmCommand {
   const marks = Object.entries(labels).map((label) => label.join('='));
   const flags = ['--install', '--reset-values', '--skip-crds', HOOK_TIMEOUT, `--labels=${marks.join()}`];
   return { args: ['upgrade', ...chartArguments(source), ...flags], source };
 }
 
-export function rollbackCommand({ name, namespace }: ObjectPlace, revision: number): HelmCommand {
+export function rollbackCommand({ name, namespace }: NamespacedName, revision: number): HelmCommand {
   return { args: ['rollback', name, String(revision), `--namespace=${namespace}`, HOOK_TIMEOUT] };
 }
 
-export function uninstallCommand({ name, namespace }: ObjectPlace, runsHooks: boolean): HelmCommand {
+export function uninstallCommand({ name, namespace }: NamespacedName, runsHooks: boolean): HelmCommand {
   return { args: ['uninstall', name, `--namespace=${namespace}`, HOOK_TIMEOUT, ...(runsHooks ? [] : ['--no-hooks'])] };
 }

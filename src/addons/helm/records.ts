@@ -4,23 +4,25 @@ import type { Fields } from '../../base/record.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import { ADDON_ANNOTATION, HELM_MANAGER } from '../../kubernetes/addons/owner.ts';
 import { encodeHelmRelease, type HelmRelease } from '../../kubernetes/helm-releases.ts';
-import type { LiveObject, Manifest, ObjectAddress, ObjectPlace, ObjectServer } from '../../kubernetes/port.ts';
+import type { LiveObject, Manifest, ObjectAddress, NamespacedName, ObjectServer } from '../../kubernetes/port.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
 
 const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
 
 /** Later revisions inherit the label, so it proves something only for the revision that it names. */
 export function isIchorsRevision(release: HelmRelease): boolean {
-  return release.secret.metadata.labels?.[RECORDS.revision.name] === String(release.revision) || isImitated(release);
+  return (
+    release.secret.metadata.labels?.[RECORDS.revision.name] === String(release.revision) || isLegacyRecord(release)
+  );
 }
 
 /** Ichor 0.1 and 0.2 wrote the record themselves. */
-export function isImitated({ secret }: HelmRelease): boolean {
+export function isLegacyRecord({ secret }: HelmRelease): boolean {
   return secret.metadata.annotations?.[ADDON_ANNOTATION] !== undefined;
 }
 
 /** The release's name and the namespace of its Secrets. */
-export function storageOf({ name, namespace, secret }: HelmRelease): ObjectPlace {
+export function storageOf({ name, namespace, secret }: HelmRelease): NamespacedName {
   return { name, namespace: secret.metadata.namespace ?? namespace };
 }
 
@@ -62,7 +64,7 @@ export async function changeRecord(
 }
 
 /** Helm forgets the release. Its objects stay. */
-export async function removeRecords(server: ObjectServer, place: ObjectPlace, signal: AbortSignal): Promise<void> {
+export async function removeRecords(server: ObjectServer, place: NamespacedName, signal: AbortSignal): Promise<void> {
   for (const secret of await allRecords(server, place, signal))
     await server.remove(addressOf(secret), secret.metadata.uid, { signal });
 }
@@ -70,7 +72,7 @@ export async function removeRecords(server: ObjectServer, place: ObjectPlace, si
 /** The Helm program keeps records beside the release's objects, and Flux looks for them in `storageNamespace`. */
 export async function moveRecords(
   server: ObjectServer,
-  from: ObjectPlace,
+  from: NamespacedName,
   namespace: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -83,7 +85,7 @@ export async function moveRecords(
   await removeRecords(server, from, signal);
 }
 
-function allRecords(server: ObjectServer, place: ObjectPlace, signal: AbortSignal): Promise<readonly LiveObject[]> {
+function allRecords(server: ObjectServer, place: NamespacedName, signal: AbortSignal): Promise<readonly LiveObject[]> {
   const labelSelector = `owner=helm,name=${place.name}`;
   return server.list({ ...SECRETS, namespace: place.namespace, labelSelector }, { signal });
 }

@@ -8,11 +8,11 @@ import { NEVER_PRUNED, objectKey, readManifests, type ObjectReference } from '..
 import { FIELD_MANAGER, HELM_MANAGER, ownerOf } from '../../kubernetes/addons/owner.ts';
 import { readHelmHistory, runningRevision, type HelmRelease } from '../../kubernetes/helm-releases.ts';
 import { map, objects, text } from '../../kubernetes/objects.ts';
-import type { KubernetesSession, LiveObject, ObjectPlace } from '../../kubernetes/port.ts';
+import type { KubernetesSession, LiveObject, NamespacedName } from '../../kubernetes/port.ts';
 import { RECORD_FIELDS, RECORDS } from '../../kubernetes/records.ts';
 import { findReleased } from '../live-addon.ts';
 import { changedValues, isOtherVersion } from '../release-changes.ts';
-import { rollbackCommand, uninstallCommand, upgradeCommand, type ChartOrder } from './commands.ts';
+import { rollbackCommand, uninstallCommand, upgradeCommand, type ChartRequest } from './commands.ts';
 import type { Helm } from './port.ts';
 import { changeRecord, isIchorsRevision, moveRecords, releaseOutline, removeRecords, storageOf } from './records.ts';
 
@@ -24,7 +24,7 @@ export interface HelmRun {
 }
 
 export interface Upgrade {
-  readonly order: ChartOrder;
+  readonly order: ChartRequest;
   /** A keyed digest of the order and of a local chart's files. */
   readonly digest: string;
   /** The objects of the new revision, as the cluster has them now. */
@@ -69,7 +69,7 @@ async function provideNamespace(name: string, { session: { objects: server }, si
 /** Adopts existing objects into the release, and protects dropped objects that hold data. Returns the keys of objects that are new to Helm. */
 async function prepareObjects(
   upgrade: Upgrade,
-  place: ObjectPlace,
+  place: NamespacedName,
   { session, signal }: HelmRun,
 ): Promise<readonly string[]> {
   const { objects: server } = session;
@@ -91,13 +91,13 @@ async function prepareObjects(
   return claimed;
 }
 
-export function isInRelease(live: LiveObject, { name, namespace }: ObjectPlace): boolean {
+export function isInRelease(live: LiveObject, { name, namespace }: NamespacedName): boolean {
   const marked = markedRelease(live);
   return marked?.name === name && marked.namespace === namespace && !['flux', 'argocd'].includes(ownerOf(live).kind);
 }
 
 /** Clears what a killed or failed attempt has left. The run holds the Lease, so that attempt is over. */
-async function recover(order: ChartOrder, place: ObjectPlace, run: HelmRun): Promise<void> {
+async function recover(order: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
   const { helm, session, signal, report } = run;
   const history = await readHelmHistory(session.objects, place, { signal });
   const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
@@ -144,7 +144,7 @@ export async function restoreObjects(
 
 /** Returns the objects that stay because they hold data. `announce` runs before the chart's clean-up hooks. */
 export async function uninstallRelease(
-  storage: ObjectPlace,
+  storage: NamespacedName,
   run: HelmRun,
   announce?: () => Promise<void>,
 ): Promise<readonly ObjectReference[]> {

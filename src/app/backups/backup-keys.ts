@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Archive, Project } from '../../backup/archive.ts';
 import type { UsedKey } from '../../backup/contents.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
-import { fitOfKeys, type DecryptionKey, type KeyFit } from '../../backup/stored-secret.ts';
+import { tryDecryptionKeys, type DecryptionKey, type KeyFit } from '../../backup/stored-secret.ts';
 import { IchorError } from '../../base/errors.ts';
 import { decodeText, readTextFileIfThere } from '../../base/text-file.ts';
 import { readBundle } from '../../secrets/bundle-file.ts';
@@ -35,12 +35,12 @@ export async function findMissingKey(used: readonly UsedKey[], source: KeySource
 /** A key is `untried` if a KMS holds it, or if a patch takes it from a secret reference. No reference is resolved: a backup could name any program. */
 export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Promise<KeyFit> {
   if (used.provider === 'kms') return 'untried';
-  const fit = fitOfKeys(used, encryptionKeysOf(bundle));
+  const fit = tryDecryptionKeys(used, encryptionKeysOf(bundle));
   if (fit === 'decrypts' || cluster === undefined) return fit;
   const keys = await renderKeys(cluster, bundle);
   const samples = new Set(secretsOf(cluster).map(sampleOf));
   const referenced = keys.filter(({ secret = '' }) => samples.has(secret));
-  return fitOfKeys(used, referenced) === 'missing' ? fitOfKeys(used, keys) : 'untried';
+  return tryDecryptionKeys(used, referenced) === 'missing' ? tryDecryptionKeys(used, keys) : 'untried';
 }
 
 /** A file that cannot be rendered provides no key. That must not keep etcd from being saved. */

@@ -4,7 +4,7 @@ import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts
 import { createFolderPlace } from '../../backup/places/folder.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
 import { IchorError } from '../../base/errors.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { parseS3Address, resolveS3Store } from '../../catalog/s3-address.ts';
@@ -12,64 +12,72 @@ import { createSecretResolver } from '../../secrets/reference.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
-import { segmentOf } from '../../store/paths.ts';
+import { toPathSegment } from '../../store/paths.ts';
 import type { Host } from '../environment/host.ts';
 import { webFetch, type Surroundings } from '../environment/surroundings.ts';
 
-type Around = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
+type BackupEnvironment = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
   Partial<Pick<Surroundings, 'store'>>;
 
 /** Lists all backups, newest first, including the automatic copies from before upgrades and recoveries. Rejects if a location cannot be listed. */
-export async function listBackups(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
-  const named = new Set([placeName(cluster, around), localFolder(cluster, around)]);
-  const ofPods = around.store?.isShared === true ? copiesOfPods(cluster, around) : undefined;
+export async function listBackups(
+  host: Host,
+  cluster: Cluster,
+  around: BackupEnvironment,
+): Promise<readonly ListedBackup[]> {
+  const named = new Set([defaultBackupLocation(cluster, around), localFolder(cluster, around)]);
+  const ofPods = around.store?.isShared === true ? podCopyLocation(cluster, around) : undefined;
   if (ofPods !== undefined) named.add(ofPods);
   const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
 }
 
-const PATIENCE_MS = 10_000;
+const LIST_TIMEOUT_MS = 10_000;
 
 /** As `listBackups`, with a timeout: a store that does not answer must not hold up a plan or a status. */
-export function listBackupsInTime(host: Host, cluster: Cluster, around: Around): Promise<readonly ListedBackup[]> {
-  return listBackups({ ...host, signal: timeoutSignal(PATIENCE_MS, host.signal) }, cluster, around);
+export function listBackupsWithTimeout(
+  host: Host,
+  cluster: Cluster,
+  around: BackupEnvironment,
+): Promise<readonly ListedBackup[]> {
+  return listBackups({ ...host, signal: timeoutSignal(LIST_TIMEOUT_MS, host.signal) }, cluster, around);
 }
 
 /** The default backup destination. Backups of simulated machines are kept apart from real ones. */
-export function placeName(cluster: Cluster, around: Around): string {
+export function defaultBackupLocation(cluster: Cluster, around: BackupEnvironment): string {
   return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
 }
 
-export function localFolder({ name }: Cluster, { stateFolder, volume }: Around): string {
-  return join(volume ?? stateFolder, 'snapshots', segmentOf(name));
+export function localFolder({ name }: Cluster, { stateFolder, volume }: BackupEnvironment): string {
+  return join(volume ?? stateFolder, 'snapshots', toPathSegment(name));
 }
 
 /** Automatic copies go to the state folder. A pod without a volume would lose them there, and puts them below `backup.to`. */
 export async function openPlaceForCopies(
   host: Host,
   cluster: Cluster,
-  around: Around,
+  around: BackupEnvironment,
   isEncrypted: boolean,
 ): Promise<BackupPlace> {
   if (around.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, around));
-  const named = copiesOfPods(cluster, around);
+  const named = podCopyLocation(cluster, around);
   if (named === undefined) throw lostWithPod(cluster);
   if (isEncrypted) return openPlace(host, named, cluster);
   throw new IchorError('refused', `a copy of etcd would go to ${named} unencrypted: write \`backup.recipients\``);
 }
 
 /** The destination for a new backup. Throws if the backup would be lost with the pod. */
-export function lastingPlaceName(cluster: Cluster, around: Around): string {
-  const named = placeName(cluster, around);
-  if (around.isStateLostWithPod === true && copiesOfPods(cluster, around) === undefined) throw lostWithPod(cluster);
+export function durableBackupLocation(cluster: Cluster, around: BackupEnvironment): string {
+  const named = defaultBackupLocation(cluster, around);
+  if (around.isStateLostWithPod === true && podCopyLocation(cluster, around) === undefined) throw lostWithPod(cluster);
   return named;
 }
 
 /** The destination of a pod's automatic copies. A relative folder does not qualify, because it is inside the pod. */
-function copiesOfPods(cluster: Cluster, { simulated }: Around): string | undefined {
+function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): string | undefined {
   const to = simulated === undefined ? cluster.backup?.to : undefined;
   if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
-  return `${to.replace(/\/+$/, '')}/snapshots/${segmentOf(cluster.name)}`;
+  return `${to.replace(/\/+$/, '')}/snapshots/${toPathSegment(cluster.name)}`;
 }
 
 /** The fix is part of the message, because steps quote the message. */
@@ -122,7 +130,7 @@ function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string |
   try {
     pem = readTextFile(resolve(cwd, path), path);
   } catch (cause) {
-    throw new IchorError('not-found', `${subject} cannot be read: ${whyFile(cause)}`, { hint, cause });
+    throw new IchorError('not-found', `${subject} cannot be read: ${describeFileError(cause)}`, { hint, cause });
   }
   if (pem.includes('-----BEGIN CERTIFICATE-----')) return pem;
   throw new IchorError('invalid-input', `${subject} has no PEM certificate`, { hint });

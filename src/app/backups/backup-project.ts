@@ -98,7 +98,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
   return [
     ...charts,
     ...fieldsNamed([cluster.network, cluster.gitops, cluster.features], 'manifests').flatMap((path) =>
-      ofAnyVersion(folder, path),
+      expandVersionPlaceholder(folder, path),
     ),
     ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
     ...(cluster.backup?.s3.ca === undefined ? [] : [cluster.backup.s3.ca]),
@@ -111,7 +111,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
 }
 
 /** Finds the files that match a manifest path with a `VERSION` placeholder. The version is unknown until install time. */
-function ofAnyVersion(folder: string, path: string): readonly string[] {
+function expandVersionPlaceholder(folder: string, path: string): readonly string[] {
   if (!path.includes('VERSION') || path.includes('://')) return [];
   const [start = '', ...rest] = join(path).split('VERSION');
   const above = dirname(`${start}x`);

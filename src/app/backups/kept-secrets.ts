@@ -29,7 +29,7 @@ export async function writeKeptSecrets(
   items: readonly Manifest[],
 ): Promise<string> {
   const named = cluster.keep?.file ?? 'kept.sops.yaml';
-  const path = simulated === undefined ? resolve(host.cwd, named) : simulatedKept(named, simulated);
+  const path = simulated === undefined ? resolve(host.cwd, named) : simulatedKeptSecretsPath(named, simulated);
   if (simulated !== undefined) await ensurePrivateFolder(simulatedState(simulated));
   const text = stringify({ apiVersion: 'v1', kind: 'List', items }, { lineWidth: 0, aliasDuplicateObjects: false });
   const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
@@ -39,14 +39,15 @@ export async function writeKeptSecrets(
 }
 
 /** The path of a simulation's saved Secrets. */
-export function simulatedKept(named: string, simulated: string): string {
+export function simulatedKeptSecretsPath(named: string, simulated: string): string {
   return join(simulatedState(simulated), basename(named));
 }
 
 /** Marks the saved Secrets file as present if the simulation has written one. */
 export function withSimulatedKept(cluster: Cluster, simulated: string | undefined): Cluster {
   const named = cluster.keep?.file;
-  if (named === undefined || simulated === undefined || !existsSync(simulatedKept(named, simulated))) return cluster;
+  if (named === undefined || simulated === undefined || !existsSync(simulatedKeptSecretsPath(named, simulated)))
+    return cluster;
   return { ...cluster, addonFiles: { [named]: 'simulated', ...cluster.addonFiles } };
 }
 

@@ -14,9 +14,9 @@ import { backupRecipients, openBundle } from '../credentials/secrets.ts';
 import { verifyBundleOver } from '../credentials/verify-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
-import { openWay, type At } from '../nodes/access.ts';
+import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
-import { lastingPlaceName, openPlace, openPlaceForCopies } from './backup-places.ts';
+import { durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 
 export interface BackupRequest {
@@ -54,7 +54,7 @@ export async function takeBackup(
         hint: `Write \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },
     );
-  const place = await openPlace(host, to ?? lastingPlaceName(cluster, surroundings), cluster);
+  const place = await openPlace(host, to ?? durableBackupLocation(cluster, surroundings), cluster);
   const write = await openBackupWriter({
     ...(await collectSettings(host, { cluster, surroundings, bundle }, true)),
     place,
@@ -66,7 +66,7 @@ export async function takeBackup(
     taken = await write(snapshot);
     return taken.location;
   };
-  const { way } = await openWay(host, { cluster, bundle, surroundings, at });
+  const { way } = await openAccess(host, { cluster, bundle, surroundings, at });
   reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, surroundings }, host.signal), cluster);
   const reach = new Reach(way);
   const nodes = controlPlanes(cluster).map((node) => node.name);

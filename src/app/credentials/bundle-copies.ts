@@ -5,7 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { makeFolder } from '../../base/written-file.ts';
 import { replacePrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { segmentOf } from '../../store/paths.ts';
+import { toPathSegment } from '../../store/paths.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 
 interface Site {
@@ -14,7 +14,7 @@ interface Site {
 }
 
 function copiesFolder({ cluster, surroundings }: Site): string {
-  return join(surroundings.volume ?? surroundings.stateFolder, 'bundles', segmentOf(cluster.name));
+  return join(surroundings.volume ?? surroundings.stateFolder, 'bundles', toPathSegment(cluster.name));
 }
 
 /** The path for the copy of a run that starts now. Names sort by time. */

@@ -16,7 +16,7 @@ import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../../talos/secret
 import { askNodes, type NodeAnswers } from '../nodes/ask-nodes.ts';
 import type { Host } from '../environment/host.ts';
 import { readTalosconfig } from './talosconfig-check.ts';
-import type { WayRequest } from '../nodes/access.ts';
+import type { AccessRequest } from '../nodes/access.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import { NOTICE_MS, type Expiry } from '../../health/expiry.ts';
 
@@ -24,7 +24,7 @@ const DAY_MS = 86_400_000;
 /** Warn early: a CA must be rotated before it expires, in a maintenance window. */
 const CA_NOTICE_MS = 180 * DAY_MS;
 
-function lifeOf(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
+function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
   const { notBefore, notAfter } = inspectCertificate(pem);
   const leftMs = notAfter.getTime() - now;
   // Talos renews its 24-hour certificates at half time, and the kubelet its own at 90 % at the latest.
@@ -32,11 +32,13 @@ function lifeOf(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expir
   return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : isLate ? 'expiring' : 'valid' };
 }
 
-export function bundleExpiries({ cluster, bundle, surroundings }: WayRequest): readonly Expiry[] {
+export function bundleExpiries({ cluster, bundle, surroundings }: AccessRequest): readonly Expiry[] {
   const all = SECRET_NAMES.map((secret): Expiry => {
     const [crt, fix] = [secretIn(bundle, secret)?.crt, `ichor rotate ${secret}`];
     const life =
-      crt === undefined ? { state: 'valid' as const } : lifeOf(decodePem(crt), surroundings.clock.now(), CA_NOTICE_MS);
+      crt === undefined
+        ? { state: 'valid' as const }
+        : expiryStatus(decodePem(crt), surroundings.clock.now(), CA_NOTICE_MS);
     return { name: SECRET_TITLES[secret], source: 'bundle', place: cluster.secrets, ...life, renewal: fix, fix };
   });
   return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));
@@ -45,7 +47,7 @@ export function bundleExpiries({ cluster, bundle, surroundings }: WayRequest): r
 /** Expiry dates of the credentials in the user's talosconfig and kubeconfig. */
 export async function clientExpiries(
   host: Host,
-  { cluster, bundle, surroundings }: WayRequest,
+  { cluster, bundle, surroundings }: AccessRequest,
   verified: BundleState | undefined,
 ): Promise<readonly Expiry[]> {
   const expiry = (name: string, secret: SecretName, place: string, encoded: string | undefined): readonly Expiry[] => {
@@ -57,7 +59,7 @@ export async function clientExpiries(
     const state = verified?.secrets.find((one) => one.name === secret)?.state;
     const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
     const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;
-    const life = lifeOf(pem, surroundings.clock.now(), NOTICE_MS);
+    const life = expiryStatus(pem, surroundings.clock.now(), NOTICE_MS);
     return [
       {
         name: `your ${name}`,
@@ -93,7 +95,7 @@ const RENEWALS: Readonly<Record<NodeCertificate['renewal'], string>> = {
 
 export function nodeExpiries(
   host: Host,
-  way: WayRequest,
+  way: AccessRequest,
   nodes: readonly NodeSpec[],
 ): Promise<NodeAnswers<readonly Expiry[]>> {
   return askNodes(host, way, nodes, (node, session) =>
@@ -110,7 +112,7 @@ export async function expiriesOfNode(
     name,
     source: 'node',
     place,
-    ...lifeOf(pem, now, NOTICE_MS),
+    ...expiryStatus(pem, now, NOTICE_MS),
     renewal: RENEWALS[renewal],
     fix: `ichor reboot ${shellWord(place)}`,
   }));
@@ -122,7 +124,7 @@ const LONG_UP_MS = 300 * DAY_MS;
 /** The certificates that may be close to expiry. */
 export async function watchedExpiries(
   host: Host,
-  way: WayRequest,
+  way: AccessRequest,
   observation: Observation,
 ): Promise<readonly Expiry[]> {
   const { cluster, surroundings } = way;

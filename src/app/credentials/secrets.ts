@@ -13,7 +13,7 @@ import {
   type LoadBundleOptions,
   type LoadedBundle,
 } from '../../secrets/bundle-file.ts';
-import { generateBundle, type GrowingBundle } from '../../secrets/bundle.ts';
+import { generateBundle, type PendingBundle } from '../../secrets/bundle.ts';
 import { encryptAgeStream } from '../../secrets/age.ts';
 import { recipientsOfFile } from '../../secrets/recipients.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
@@ -87,7 +87,7 @@ export function throwawayBundle(host: Host, talos: string): Promise<SecretsBundl
 
 /** The secrets of a run that may create a cluster. */
 export interface RunSecrets {
-  readonly bundle: SecretsBundle | GrowingBundle;
+  readonly bundle: SecretsBundle | PendingBundle;
   /** Writes the bundle to disk. Present only if the bundle is new. */
   readonly keep?: () => Promise<void>;
 }

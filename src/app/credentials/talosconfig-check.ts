@@ -30,7 +30,7 @@ export async function readTalosconfig(context: Host): Promise<Pick<TalosconfigCh
 }
 
 /** Reports an unreadable talosconfig as a finding, so that the other checks still run. */
-export async function lookAtTalosconfig(
+export async function readAndCheckTalosconfig(
   context: Host,
   check: Omit<TalosconfigCheck, 'path' | 'config'>,
 ): Promise<readonly Finding[]> {

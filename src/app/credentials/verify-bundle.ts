@@ -10,17 +10,17 @@ import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import { newestBundleCopy } from './bundle-copies.ts';
 import type { Host } from '../environment/host.ts';
-import { openWay, type WayRequest } from '../nodes/access.ts';
+import { openAccess, type AccessRequest } from '../nodes/access.ts';
 
 /** Rejects only when stopped. If no control plane answers, every secret is unknown. */
-export async function verifyBundle(host: Host, request: WayRequest): Promise<BundleState> {
-  return verifyBundleOver((await openWay(host, request)).way, request, host.signal);
+export async function verifyBundle(host: Host, request: AccessRequest): Promise<BundleState> {
+  return verifyBundleOver((await openAccess(host, request)).way, request, host.signal);
 }
 
 /** Like `verifyBundle`, with the caller's connector and credentials. */
 export async function verifyBundleOver(
   way: ReachParts,
-  request: WayRequest,
+  request: AccessRequest,
   signal: AbortSignal,
 ): Promise<BundleState> {
   const { cluster, bundle } = request;

@@ -9,7 +9,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
 import { openBundle } from '../credentials/secrets.ts';
-import { lookAtTalosconfig } from '../credentials/talosconfig-check.ts';
+import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
 
 export { diagnose } from '../../health/diagnose.ts';
 
@@ -22,7 +22,7 @@ export async function examine(
   const bundle = opened ?? (await openBundle(host, cluster));
   const { clock } = surroundings;
   const authority = decodePem(bundle.certs.os.crt);
-  const findings = await lookAtTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
+  const findings = await readAndCheckTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
   const probe = {
     name: `ichor-probe-${Buffer.from(host.random.bytes(4)).toString('hex')}`,
     image: podImages(cluster).test,

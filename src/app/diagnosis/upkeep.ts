@@ -2,15 +2,16 @@
 import { messageOf } from '../../base/errors.ts';
 import type { Upkeep } from '../../health/gather/basic.ts';
 import { read, unread, type Observation } from '../../observe/facts/observation.ts';
-import { listBackupsInTime } from '../backups/backup-places.ts';
+import { listBackupsWithTimeout } from '../backups/backup-places.ts';
 import { watchedExpiries } from '../credentials/certificates.ts';
 import type { Host } from '../environment/host.ts';
-import type { WayRequest } from '../nodes/access.ts';
+import type { AccessRequest } from '../nodes/access.ts';
 
-export async function readUpkeep(host: Host, way: WayRequest, observation: Observation): Promise<Upkeep> {
+export async function readUpkeep(host: Host, way: AccessRequest, observation: Observation): Promise<Upkeep> {
   const { cluster, surroundings } = way;
   // Without `maxAge`, backups are not checked, so this computer needs no credentials for them.
-  const listing = cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsInTime(host, cluster, surroundings);
+  const listing =
+    cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsWithTimeout(host, cluster, surroundings);
   const [backups, certificates] = await Promise.all([
     listing?.then(
       (all) => read(all, 'backup.to'),

@@ -7,7 +7,7 @@ import { CommandFolder, silentContext } from '../../../test/support/cli-in-proce
 import { SOUND } from '../../../test/support/cluster-file.ts';
 import { readAccess } from '../../store/kubernetes/access.ts';
 import { generateIdentity } from '../../secrets/age.ts';
-import { lastingPlaceName, listBackups, openPlaceForCopies } from '../backups/backup-places.ts';
+import { durableBackupLocation, listBackups, openPlaceForCopies } from '../backups/backup-places.ts';
 import { loadFile } from '../project/cluster-file.ts';
 import { throwawayBundle } from '../credentials/secrets.ts';
 import { takeAutomaticCopy } from '../backups/take-backup.ts';
@@ -75,14 +75,14 @@ describe('in a pod', () => {
   test.each(['', 'backups'])('no copy of etcd is taken that would go with it (`backup.to`: "%s")', async (to) => {
     const { host, cluster, around } = await pod(to);
 
-    expect(() => lastingPlaceName(cluster, around)).toThrow('would be lost with this pod');
+    expect(() => durableBackupLocation(cluster, around)).toThrow('would be lost with this pod');
     await expect(openPlaceForCopies(host, cluster, around, true)).rejects.toThrow('would be lost with this pod');
   });
 
   test('a volume takes the copies', async () => {
     const { cluster, around } = await pod('', { ICHOR_VOLUME: '/backups' });
 
-    expect(lastingPlaceName(cluster, around)).toBe(`/backups/snapshots/${cluster.name}`);
+    expect(durableBackupLocation(cluster, around)).toBe(`/backups/snapshots/${cluster.name}`);
     // Each replica has its own clone there.
     expect(around.stateFolder).not.toContain('/backups');
   });

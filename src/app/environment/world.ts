@@ -7,7 +7,7 @@ import { createFollowingClock } from '../../sim/clock/following-clock.ts';
 import { createScaledClock } from '../../base/system.ts';
 import type { Host } from './host.ts';
 import { withNamedStore } from './shared-store.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { parseWorld } from '../../base/world.ts';
 
 /** `worldFile` defaults to `$ICHOR_WORLD`. If neither is set, real machines are used. */
@@ -31,7 +31,7 @@ function readWorld(file: string, named: string): string {
   try {
     return readTextFile(file, named);
   } catch (reason) {
-    throw new IchorError('not-found', `the world file ${named} cannot be read: ${whyFile(reason)}`, {
+    throw new IchorError('not-found', `the world file ${named} cannot be read: ${describeFileError(reason)}`, {
       hint: 'It is there while its `ichor sim` runs. For real machines leave --world and $ICHOR_WORLD out.',
       cause: reason,
     });

@@ -16,7 +16,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
 import { APPLIER } from '../watch/drift.ts';
-import type { Actor, Turn } from '../watch/seams.ts';
+import type { Actor, ActorContext } from '../watch/seams.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
 import type { Attempt, attempt } from './attempt.ts';
@@ -38,15 +38,17 @@ interface Memory {
   /** A failure that is not yet saved in the store. */
   unsaved?: ApplyRecord | undefined;
   /** Backoff after a run that could not start. */
-  pause?: { readonly revision: string; readonly ms: number; readonly until: number; readonly said: Said } | undefined;
+  pause?:
+    | { readonly revision: string; readonly ms: number; readonly until: number; readonly said: StatusReport }
+    | undefined;
 }
 
-type Said = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
+type StatusReport = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
 
 const FIRST_PAUSE_MS = 60_000;
 const LONGEST_PAUSE_MS = 30 * 60_000;
 /** Limits restarts: a watcher that is always rescheduled onto the node it drains would loop forever. */
-const MOST_STARTS = 10;
+const MAX_STARTS = 10;
 
 export function createApplier(options: ApplierOptions): Actor {
   const memories = new Map<string, Memory>();
@@ -61,14 +63,14 @@ export function createApplier(options: ApplierOptions): Actor {
 }
 
 class Decision {
-  readonly #turn: Turn;
+  readonly #turn: ActorContext;
   readonly #options: ApplierOptions;
   readonly #memory: Memory;
   readonly #revision: string;
   readonly #allowed: Plan;
   #record: ApplyRecord | undefined;
 
-  constructor(turn: Turn, options: ApplierOptions, memory: Memory) {
+  constructor(turn: ActorContext, options: ApplierOptions, memory: Memory) {
     const { spec, plan, observation } = turn.sight;
     [this.#turn, this.#options, this.#memory] = [turn, options, memory];
     this.#revision = turn.state.revision ?? digestOfSpec(spec);
@@ -102,7 +104,7 @@ class Decision {
   }
 
   /** Prevents a rollback by a replica that has not fetched the newest commit, or that started after a force-push. */
-  async #whyBehind(): Promise<Said | undefined> {
+  async #whyBehind(): Promise<StatusReport | undefined> {
     const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
     if (await branch.includes(revision, record.revision, this.#turn.host.signal)) return undefined;
@@ -121,7 +123,7 @@ class Decision {
   }
 
   /** Holds the revision back, but still cleans up after an interrupted run, for example by uncordoning. */
-  async #hold(said: Said): Promise<boolean> {
+  async #hold(said: StatusReport): Promise<boolean> {
     this.#tell(said);
     if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#whyNotNow() !== undefined) return false;
     const result = await this.#options.attempt(this.#turn, 'leftovers');
@@ -134,8 +136,8 @@ class Decision {
     if (notNow !== undefined) return this.#tell(notNow);
     const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#own?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
-    if (starts > MOST_STARTS) {
-      const message = `${MOST_STARTS} runs in a row were interrupted without progress; perhaps \`ichor watch\` can run only on the node that it drains`;
+    if (starts > MAX_STARTS) {
+      const message = `${MAX_STARTS} runs in a row were interrupted without progress; perhaps \`ichor watch\` can run only on the node that it drains`;
       return this.#conclude({ kind: 'failed', message });
     }
     await this.#write('begun', { steps, starts });
@@ -171,21 +173,21 @@ class Decision {
   }
 
   /** The reason to delay the run, if any. Other watchers' runs are left to the lock and the Lease, which also detect a dead holder. */
-  #whyNotNow(): Said | undefined {
+  #whyNotNow(): StatusReport | undefined {
     const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
     if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
       return { state: 'waiting', message: `the cluster is being changed by ${sight.run.holder}` };
     return pause?.revision === this.#revision && monotonic(surroundings.clock) < pause.until ? pause.said : undefined;
   }
 
-  #pause(said: Said): Said {
+  #pause(said: StatusReport): StatusReport {
     const { pause } = this.#memory;
     const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
     this.#memory.pause = { revision: this.#revision, ms, until: monotonic(this.#turn.surroundings.clock) + ms, said };
     return said;
   }
 
-  #rest(plan: Plan): Said {
+  #rest(plan: Plan): StatusReport {
     const rest = remainderOf(plan);
     if (rest !== undefined)
       return { state: rest.state, message: rest.message, fix: this.#command(rest.confirm, rest.hint) };
@@ -194,7 +196,7 @@ class Decision {
     return { state: 'waiting', message: `nothing is left to run, and the cluster is not healthy yet${why}` };
   }
 
-  #failure(message: string): Said {
+  #failure(message: string): StatusReport {
     const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
     return { state: 'failed', message, fix: `It is not tried again. To retry, ${again}. ${this.#command([])}` };
   }
@@ -209,7 +211,7 @@ class Decision {
   }
 
   /** Reports the status. Always returns false, meaning that the cluster was not changed. */
-  #tell(said: Said, hasRun = false): false {
+  #tell(said: StatusReport, hasRun = false): false {
     const { state, report } = this.#turn;
     const subject = state.revision === undefined ? state.file : `Commit ${shortCommit(state.revision)}`;
     const verb = {

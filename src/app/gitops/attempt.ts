@@ -4,7 +4,7 @@ import { isSettled } from '../../health/health.ts';
 import { convergeUnattended } from '../../lifecycle/apply/index.ts';
 import type { Plan, RunEvent, RunResult } from '../../lifecycle/core/index.ts';
 import { operate } from '../runs/operate.ts';
-import type { Turn } from '../watch/seams.ts';
+import type { ActorContext } from '../watch/seams.ts';
 import { troubleOf } from '../watch/state.ts';
 
 export type Attempt =
@@ -18,7 +18,7 @@ export type Attempt =
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
 
 /** Never rejects. */
-export async function attempt(turn: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+export async function attempt(turn: ActorContext, work: 'all' | 'leftovers'): Promise<Attempt> {
   const { host, superseded } = turn;
   // Newer files do not abort a cleanup.
   const signal = work === 'all' ? AbortSignal.any([host.signal, superseded]) : host.signal;
@@ -26,7 +26,10 @@ export async function attempt(turn: Turn, work: 'all' | 'leftovers'): Promise<At
   return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
 }
 
-async function runUnattended({ host, sight, state, surroundings }: Turn, work: 'all' | 'leftovers'): Promise<Attempt> {
+async function runUnattended(
+  { host, sight, state, surroundings }: ActorContext,
+  work: 'all' | 'leftovers',
+): Promise<Attempt> {
   let hasBegun = false;
   const lastWaits = new Map<string | undefined, string>();
   const sink = (event: RunEvent): void => {

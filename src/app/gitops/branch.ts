@@ -10,7 +10,7 @@ import { IchorError } from '../../base/errors.ts';
 import { isProcessAlive } from '../../base/file-lock.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import { segmentOf } from '../../store/paths.ts';
+import { toPathSegment } from '../../store/paths.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Confinement, Host } from '../environment/host.ts';
 import type { FileSource, SourceFiles } from '../watch/seams.ts';
@@ -113,7 +113,7 @@ export class Branch implements FileSource {
 
   /** Creates a checkout folder, and removes checkouts that dead processes on this host left behind. */
   #newTree(): string {
-    const parent = join(this.#folder, 'checkouts', segmentOf(hostname()));
+    const parent = join(this.#folder, 'checkouts', toPathSegment(hostname()));
     mkdirSync(parent, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(parent))
       if (!isProcessAlive(Number.parseInt(name, 10))) rmSync(join(parent, name), { recursive: true, force: true });

@@ -21,8 +21,8 @@ export interface Remote {
 }
 
 /** Timeouts for `ls-remote` and `fetch`. A fetch gets longer, because the first one downloads the whole history. */
-const LONGEST_QUESTION_MS = 60_000;
-const LONGEST_FETCH_MS = 30 * 60_000;
+const LS_REMOTE_TIMEOUT_MS = 60_000;
+const FETCH_TIMEOUT_MS = 30 * 60_000;
 
 /** No hook and no background job runs, whatever the user's configuration says. */
 const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
@@ -51,7 +51,7 @@ export class Clone {
   async fetchTip(known: string | undefined): Promise<string> {
     const { url, branch } = this.#remote;
     const ref = branch === undefined ? 'HEAD' : `refs/heads/${branch}`;
-    const listed = await this.#askServer(['ls-remote', '--', url, ref], LONGEST_QUESTION_MS);
+    const listed = await this.#askServer(['ls-remote', '--', url, ref], LS_REMOTE_TIMEOUT_MS);
     const [tip] =
       listed
         .split('\n')
@@ -68,7 +68,7 @@ export class Clone {
     if (tip === known) return tip;
     await this.#create(tip);
     const fetch = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', '--no-write-fetch-head', '--', url, ref];
-    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch], LONGEST_FETCH_MS);
+    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch], FETCH_TIMEOUT_MS);
     return tip;
   }
 

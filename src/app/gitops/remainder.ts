@@ -9,7 +9,7 @@ import {
   pendingDifferences,
   settingsText,
   SKIP_WINDOW,
-  wordOf,
+  consentToken,
   type Plan,
 } from '../../lifecycle/core/index.ts';
 
@@ -22,7 +22,7 @@ export interface Remainder {
   readonly hint?: string | undefined;
 }
 
-const MOST_REASONS = 5;
+const MAX_REASONS = 5;
 
 /** Describes the work that `unattendedPart` removed from the plan. Undefined if there is none. */
 export function remainderOf(plan: Plan): Remainder | undefined {
@@ -36,11 +36,11 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   const forPerson = [...ofPerson, ...others.filter((text) => !text.includes(': it waits '))];
   const all = [...new Set([...ofPerson, ...ofTime, ...others])];
   if (all.length === 0) return undefined;
-  const more = all.length > MOST_REASONS ? `; and ${all.length - MOST_REASONS} more` : '';
-  const words = [...left.flatMap((one) => one.confirm), ...neededConsents(plan).map(wordOf)];
+  const more = all.length > MAX_REASONS ? `; and ${all.length - MAX_REASONS} more` : '';
+  const words = [...left.flatMap((one) => one.confirm), ...neededConsents(plan).map(consentToken)];
   return {
     state: forPerson.length > 0 ? 'held' : 'waiting',
-    message: `${all.slice(0, MOST_REASONS).join('; ')}${more}`,
+    message: `${all.slice(0, MAX_REASONS).join('; ')}${more}`,
     confirm: [...new Set(forPerson.length === 0 && held.length > 0 ? [SKIP_WINDOW] : words)],
     hint: errors[0]?.hint,
   };

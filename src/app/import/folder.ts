@@ -6,7 +6,7 @@ import { readTextFile } from '../../base/text-file.ts';
 import { sortFiles, type MachineConfig } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { PatchFile } from '../../spec/import/patch-files.ts';
-import { byItsIds } from './schematics.ts';
+import { schematicEntries } from './schematics.ts';
 
 export interface ConfigsFolder {
   readonly configs: readonly MachineConfig[];
@@ -26,7 +26,7 @@ export function readConfigsFolder(
   const names = isFolder ? ['', 'patches'].flatMap((inner) => yamlFiles(folder, inner)) : [basename(path)];
   const files = names.map((file) => ({ file, text: readTextFile(join(folder, file), file) }));
   const { configs, patches, others, unreadable } = sortFiles(files);
-  const otherWay = otherWayFor(folder, 'talosctl');
+  const otherWay = suggestImporter(folder, 'talosctl');
   // Fail on an unreadable config, since skipping it would drop a node.
   const broken = unreadable.find(({ file }) => files.some((one) => one.file === file && /^\s+token:/m.test(one.text)));
   if (configs.length === 0 || broken !== undefined) {
@@ -40,7 +40,8 @@ export function readConfigsFolder(
     });
   }
   const schematics = files.filter(
-    ({ file, text }) => others.includes(file) && /^(customization|overlay):/m.test(text) && byItsIds(text).length > 0,
+    ({ file, text }) =>
+      others.includes(file) && /^(customization|overlay):/m.test(text) && schematicEntries(text).length > 0,
   );
   const lost = (place: string, reason: string): ImportNote => ({ kind: 'lost', place, what: 'the file', reason });
   return {
@@ -78,7 +79,7 @@ const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; re
 ];
 
 /** Suggests another way to import a folder that `importer` cannot read. Undefined if the project type is unknown. */
-export function otherWayFor(folder: string, importer: string): string | undefined {
+export function suggestImporter(folder: string, importer: string): string | undefined {
   const names = existsSync(folder) && statSync(folder).isDirectory() ? readdirSync(folder) : [];
   const found = PROJECTS.find(
     (project) => project.importer !== importer && names.some((name) => project.file.test(name)),

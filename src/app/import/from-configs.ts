@@ -15,7 +15,7 @@ import { factored, type FactoredSpec } from '../../spec/import/factored.ts';
 import {
   draftFromConfigs,
   OPTIONAL_KEYS,
-  USUAL,
+  FALLBACK_VERSIONS,
   type ConfigsDraft,
   type DraftOptions,
 } from '../../spec/import/from-configs.ts';
@@ -38,13 +38,13 @@ import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { encodeDocumentsFor, mapDocuments } from '../../talos/documents-text.ts';
-import { isOfBundle } from '../../talos/documents/secret-fields.ts';
+import { isBundleField } from '../../talos/documents/secret-fields.ts';
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
-import { imageWords, pinnedNotes } from './image-words.ts';
+import { importedImageKeys, pinnedNotes } from './image-words.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
 import { findSchematics, type ReadSchematic } from './schematics.ts';
@@ -97,10 +97,10 @@ export interface ConfigsImport extends ImportReport {
 
 export async function importConfigs(input: ConfigsInput, tools: ImportTools): Promise<ConfigsImport> {
   const working = input.configs.map(withoutNegatedLabel);
-  const configs = working.map(({ config }) => inOneForm(config));
+  const configs = working.map(({ config }) => normalizeConfigFormat(config));
   const own = bundleOf(configs);
   const hasBundle = !('missing' in own);
-  const bundle = hasBundle ? own : await sampleBundle(USUAL.talos, tools.random);
+  const bundle = hasBundle ? own : await sampleBundle(FALLBACK_VERSIONS.talos, tools.random);
   const images = await imagesOf(configs, input, tools);
   const rendering = { bundle, hasBundle, variables: input.variables ?? [], readFile: tools.readFile };
   const made = await fittingDraft(
@@ -163,7 +163,7 @@ async function writtenFiles(whole: FactoredSpec, tools: ImportTools & FileCheck)
 }
 
 /** Normalises the config format. Generators that predate Talos 1.14 mixed its new documents with legacy fields. */
-function inOneForm(given: MachineConfig): MachineConfig {
+function normalizeConfigFormat(given: MachineConfig): MachineConfig {
   const config = { ...given, documents: mapDocuments(given.documents, etcdAsFields) };
   const has = (kind: string): boolean => documentsOf(config, kind).length > 0;
   if (has('KubeClusterConfig') || !has('KubeNetworkConfig')) return config;
@@ -205,7 +205,7 @@ async function imagesOf(configs: readonly MachineConfig[], input: ConfigsInput, 
   const found = await findSchematics(installers, { texts: input.schematicTexts ?? [], read: readSchematic });
   const schematics = new Map([...found.schematics, ...(input.schematics ?? [])]);
   const imageOf = (config: MachineConfig) =>
-    imageWords(machineImage(config, versionsOf(config).talos ?? USUAL.talos), schematics);
+    importedImageKeys(machineImage(config, versionsOf(config).talos ?? FALLBACK_VERSIONS.talos), schematics);
   return { imageOf, notes: [...found.notes, ...pinnedNotes(configs.map(imageOf), schematics)] };
 }
 
@@ -288,7 +288,7 @@ function differencesOf(
       const original = configs.get(node.name)?.documents ?? [];
       return configDifferences(node.name, original, render(node, original));
     })
-    .filter(({ document, path }) => hasBundle || !isOfBundle(document.split('/')[0] ?? '', path.split('.')));
+    .filter(({ document, path }) => hasBundle || !isBundleField(document.split('/')[0] ?? '', path.split('.')));
 }
 
 /** Whether a patch would still change the config. */

@@ -7,7 +7,7 @@ import { keyOf } from '../../catalog/kernel-args/kernel-args.ts';
 import { contentId } from '../../images/drift.ts';
 import { planImage } from '../../images/plan-image.ts';
 import { isPublicFactory, parseInstallerImage } from '../../images/urls.ts';
-import type { ImageWords, MachineImage } from '../../spec/import/machine-image.ts';
+import type { ImportedImageKeys, MachineImage } from '../../spec/import/machine-image.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
 import { textList, type PlainMap } from '../../spec/import/plain-yaml.ts';
 import { holdsSecret } from '../../spec/import/secret-texts.ts';
@@ -15,7 +15,10 @@ import { without } from '../../spec/import/talhelper/devices.ts';
 import { VANILLA_SCHEMATIC_ID, type Schematic } from '../../talos/schematic/schematic.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 
-export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string, Schematic>): ImageWords {
+export function importedImageKeys(
+  machine: MachineImage,
+  schematics: ReadonlyMap<string, Schematic>,
+): ImportedImageKeys {
   const { installer, booted, talos } = machine;
   const parsed = installer === undefined ? undefined : parseInstallerImage(installer);
   const factory = parsed?.kind === 'factory' ? parsed : undefined;
@@ -54,7 +57,7 @@ export function imageWords(machine: MachineImage, schematics: ReadonlyMap<string
 
 /** One note for each schematic whose content is known, and that the file still names by its id. */
 export function pinnedNotes(
-  images: readonly ImageWords[],
+  images: readonly ImportedImageKeys[],
   schematics: ReadonlyMap<string, Schematic>,
 ): readonly ImportNote[] {
   return [...new Set(images.map(({ image }) => String(image?.['schematic'])))].flatMap((id) => {

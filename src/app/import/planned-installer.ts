@@ -1,11 +1,11 @@
 /** Resolves an `image:` key to its installer image. Undefined if the image cannot be planned. */
 import { IchorError } from '../../base/errors.ts';
 import { planImage } from '../../images/plan-image.ts';
-import type { ImageWord } from '../../spec/import/talhelper/image.ts';
+import type { RequestedImage } from '../../spec/import/talhelper/image.ts';
 import { isRecord, valueAt } from '../../spec/patch-facts.ts';
 import type { SchematicOverlay } from '../../talos/schematic/schematic.ts';
 
-export function plannedInstaller({ talos, platform, image }: ImageWord): string | undefined {
+export function plannedInstaller({ talos, platform, image }: RequestedImage): string | undefined {
   const text = (key: string): string | undefined => (typeof image[key] === 'string' ? image[key] : undefined);
   const texts = (key: string): readonly string[] => (Array.isArray(image[key]) ? image[key].map(String) : []);
   const optional = Object.fromEntries(

@@ -28,7 +28,7 @@ import type { RunningAddons } from './addons/addon-keys.ts';
 import { readAddons } from './addons/read-addons.ts';
 import type { ConfigsInput } from './from-configs.ts';
 import { readNode, type RunningNode } from './read-node.ts';
-import { byItsIds } from './schematics.ts';
+import { schematicEntries } from './schematics.ts';
 
 export interface ClusterAccess {
   readonly talos: TalosConnector;
@@ -46,7 +46,7 @@ export interface ClusterAccess {
 }
 
 /** A node as listed by discovery, etcd, Kubernetes or the user. */
-interface Named {
+interface ListedNode {
   readonly name: string;
   readonly addresses: readonly string[];
 }
@@ -56,16 +56,17 @@ const PARALLEL = 16;
 export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsInput, 'paths'>> {
   const entry = await firstAnswer(access);
   const nodes = [entry.node];
-  const failures = new Map<Named, string>();
+  const failures = new Map<ListedNode, string>();
   const notes: ImportNote[] = [];
-  const readOthers = async (named: readonly Named[]): Promise<void> => {
+  const readOthers = async (named: readonly ListedNode[]): Promise<void> => {
     const fresh = distinct(named).filter(
       (one) =>
-        !nodes.some((node) => isSame(one, namedOf(node))) && ![...failures.keys()].some((other) => isSame(one, other)),
+        !nodes.some((node) => isSame(one, toListedNode(node))) &&
+        ![...failures.keys()].some((other) => isSame(one, other)),
     );
     for (const [one, found] of await reachAll(access, fresh, entry.target)) {
       if (typeof found === 'string') failures.set(one, found);
-      else if (!nodes.some((node) => isSame(namedOf(found), namedOf(node)))) nodes.push(found);
+      else if (!nodes.some((node) => isSame(toListedNode(found), toListedNode(node)))) nodes.push(found);
     }
   };
   const hosts = [...access.endpoints.map((text) => targetOf(text).host), ...access.nodes];
@@ -99,7 +100,7 @@ async function addonsOf(access: ClusterAccess, nodes: readonly RunningNode[]): P
   };
 }
 
-function namedOf({ hostname, addresses, config }: RunningNode): Named {
+function toListedNode({ hostname, addresses, config }: RunningNode): ListedNode {
   const { vips } = effectiveOf(config);
   return {
     name: hostname,
@@ -110,11 +111,11 @@ function namedOf({ hostname, addresses, config }: RunningNode): Named {
 /** Addresses that are identical on every node: Talos' host DNS and node-local caches. */
 const LOCAL = /^(169\.254\.|fd54:616c:6f73:)/;
 
-function isSame(one: Named, other: Named): boolean {
+function isSame(one: ListedNode, other: ListedNode): boolean {
   return one.name === other.name || one.addresses.some((ip) => other.addresses.includes(ip));
 }
 
-function distinct(named: readonly Named[]): readonly Named[] {
+function distinct(named: readonly ListedNode[]): readonly ListedNode[] {
   return named.filter((one, index) => named.findIndex((other) => one.name === other.name) === index);
 }
 
@@ -167,10 +168,10 @@ async function firstAnswer(
 
 async function reachAll(
   access: ClusterAccess,
-  all: readonly Named[],
+  all: readonly ListedNode[],
   entry: TalosTarget,
-): Promise<ReadonlyMap<Named, RunningNode | string>> {
-  const found = new Map<Named, RunningNode | string>();
+): Promise<ReadonlyMap<ListedNode, RunningNode | string>> {
+  const found = new Map<ListedNode, RunningNode | string>();
   const waiting = all.values();
   const work = async (): Promise<void> => {
     for (const one of waiting) found.set(one, await reach(access, one, entry));
@@ -180,7 +181,11 @@ async function reachAll(
 }
 
 /** Reads a node directly, then through the endpoint as talosctl does. Returns the error message if both fail. */
-async function reach(access: ClusterAccess, { addresses }: Named, entry: TalosTarget): Promise<RunningNode | string> {
+async function reach(
+  access: ClusterAccess,
+  { addresses }: ListedNode,
+  entry: TalosTarget,
+): Promise<RunningNode | string> {
   const reasons: string[] = [];
   for (const via of [undefined, entry]) {
     for (const target of addresses.map(targetOf)) {
@@ -196,7 +201,7 @@ async function reach(access: ClusterAccess, { addresses }: Named, entry: TalosTa
 }
 
 /** Empty if discovery is disabled. */
-async function members(session: TalosNodeSession, access: ClusterAccess): Promise<readonly Named[]> {
+async function members(session: TalosNodeSession, access: ClusterAccess): Promise<readonly ListedNode[]> {
   const all = await readAll(session, memberKind, access);
   return all.map(({ hostname, addresses }) => ({ name: hostname.split('.')[0] ?? hostname, addresses }));
 }
@@ -206,9 +211,9 @@ async function registered(
   access: ClusterAccess,
   { plane, entry }: { readonly plane: RunningNode; readonly entry: TalosTarget },
   notes: ImportNote[],
-): Promise<readonly Named[]> {
+): Promise<readonly ListedNode[]> {
   const target = targetOf(plane.config.address ?? entry.host);
-  const etcd = async (): Promise<readonly Named[]> => {
+  const etcd = async (): Promise<readonly ListedNode[]> => {
     const list = await using(access, target, target.host === entry.host ? undefined : entry, (session) =>
       session.etcdMemberList({}, access),
     );
@@ -238,7 +243,7 @@ async function registered(
   return found.flat();
 }
 
-async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Promise<readonly Named[]> {
+async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Promise<readonly ListedNode[]> {
   const all = await withKubernetes(access, plane, (session) => session.nodes({ signal: access.signal }));
   return all
     .filter(({ osImage = 'Talos' }) => osImage.startsWith('Talos'))
@@ -271,7 +276,7 @@ async function withKubernetes<T>(
 }
 
 function missingNotes(
-  missing: readonly (readonly [Named, string])[],
+  missing: readonly (readonly [ListedNode, string])[],
   { skipsUnreachable }: ClusterAccess,
 ): readonly ImportNote[] {
   if (missing.length > 0 && !skipsUnreachable)
@@ -296,7 +301,7 @@ function inputOf(found: readonly RunningNode[], notes: readonly ImportNote[]): O
     (left, right) => order.compare(left.config.role, right.config.role) || order.compare(left.hostname, right.hostname),
   );
   const schematics = nodes.flatMap(({ config, schematic = '' }) => {
-    const [[, content] = []] = byItsIds(schematic);
+    const [[, content] = []] = schematicEntries(schematic);
     const id = config.facts?.booted?.schematic;
     return id === undefined || content === undefined ? [] : [[id, content] as const];
   });

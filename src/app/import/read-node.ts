@@ -8,7 +8,7 @@ import { diskKind, systemDiskKind, type Disk } from '../../talos-api/resources/d
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
-import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { kernelCmdlineKind, systemInformationKind } from '../../talos-api/resources/machine.ts';
 import { addressKind, hostnameKind, routeKind, type AddressStatus } from '../../talos-api/resources/network.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
@@ -85,7 +85,7 @@ async function configsOf(session: TalosNodeSession, options: CallOptions) {
     throw new IchorError('failed', `${host} runs no machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
-  if (isTried(held))
+  if (isInTryMode(held))
     throw new IchorError('refused', `${host} is trying a config that it will drop again`, {
       hint: 'Nothing was written. Import again when the try has ended.',
     });

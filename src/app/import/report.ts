@@ -43,7 +43,7 @@ export interface CheckedFile {
 }
 
 export async function checkedFile(draft: string, check: FileCheck): Promise<CheckedFile> {
-  const first = await judged(draft, check);
+  const first = await loadAndVerify(draft, check);
   const { redact } = createRedactor(check.secrets);
   const told = first.findings.map(({ message, hint, ...finding }) => ({
     ...finding,
@@ -52,11 +52,11 @@ export async function checkedFile(draft: string, check: FileCheck): Promise<Chec
   }));
   const text = withFixes(draft, told, CLUSTER_FILE);
   // Check again, because the inserted comments shift the line numbers.
-  const { findings, cluster } = text === draft ? first : await judged(text, check);
+  const { findings, cluster } = text === draft ? first : await loadAndVerify(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };
 }
 
-async function judged(text: string, { verify, readFile }: FileCheck): Promise<LoadResult> {
+async function loadAndVerify(text: string, { verify, readFile }: FileCheck): Promise<LoadResult> {
   const loaded = await loadConfigured({
     path: CLUSTER_FILE,
     readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)),

@@ -24,7 +24,7 @@ export async function findSchematics(
   installers: readonly string[],
   { texts, read }: SchematicSources,
 ): Promise<FoundSchematics> {
-  const schematics = new Map<string, Schematic>([[VANILLA_SCHEMATIC_ID, {}], ...texts.flatMap(byItsIds)]);
+  const schematics = new Map<string, Schematic>([[VANILLA_SCHEMATIC_ID, {}], ...texts.flatMap(schematicEntries)]);
   const factories = new Map(
     installers
       .map(parseInstallerImage)
@@ -34,8 +34,8 @@ export async function findSchematics(
     [...factories]
       .filter(([id]) => !schematics.has(id))
       .map(async ([id, factory]): Promise<readonly ImportNote[]> => {
-        const answer = await asked(read, factory, id);
-        const found = 'text' in answer ? byItsIds(answer.text).find(([own]) => own === id) : undefined;
+        const answer = await querySchematic(read, factory, id);
+        const found = 'text' in answer ? schematicEntries(answer.text).find(([own]) => own === id) : undefined;
         if (found !== undefined) schematics.set(...found);
         const why = 'why' in answer ? answer.why : `${factory} returned content that does not match the id`;
         const reason = `its extensions are not known (${why}). Replace \`schematic\` by \`extensions\` before you add one, or use \`ichor import cluster\``;
@@ -45,7 +45,7 @@ export async function findSchematics(
   return { schematics, notes: notes.flat() };
 }
 
-async function asked(
+async function querySchematic(
   read: ReadSchematic | undefined,
   factory: string,
   id: string,
@@ -61,7 +61,7 @@ async function asked(
 }
 
 /** Returns the schematic under its current and its older id. Empty if the text is not a schematic. */
-export function byItsIds(text: string): readonly (readonly [string, Schematic])[] {
+export function schematicEntries(text: string): readonly (readonly [string, Schematic])[] {
   try {
     const schematic = parseSchematic(text);
     const { id, idOlder = id } = schematicId(text);

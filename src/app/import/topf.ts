@@ -8,7 +8,7 @@ import { loadBundle } from '../../secrets/bundle-file.ts';
 import type { Identities } from '../../secrets/identities.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
-import { USUAL } from '../../spec/import/from-configs.ts';
+import { FALLBACK_VERSIONS } from '../../spec/import/from-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { plainDocuments } from '../../spec/import/plain-yaml.ts';
 import { topfConfigs } from '../../spec/import/topf/configs.ts';
@@ -16,7 +16,7 @@ import { isTemplate, type TopfFile } from '../../spec/import/topf/patches.ts';
 import { foldersOf, parseTopf, projectNotes, type TopfProject } from '../../spec/import/topf/project.ts';
 import { standIn, TopfSecrets } from '../../spec/import/topf/secrets.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { FROM_NODES, otherWayFor } from './folder.ts';
+import { FROM_NODES, suggestImporter } from './folder.ts';
 import type { ConfigsInput } from './from-configs.ts';
 import { hasValsReferences } from '../../secrets/vals.ts';
 
@@ -38,7 +38,7 @@ export function topfFileOf(path: string, named: string): string {
   const found = ['topf.yaml', 'topf.yml'].map((name) => join(path, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no topf.yaml in ${named}`, {
-    hint: otherWayFor(path, 'topf') ?? 'Name its folder, or the file itself.',
+    hint: suggestImporter(path, 'topf') ?? 'Name its folder, or the file itself.',
   });
 }
 
@@ -149,7 +149,7 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
   const file = resolve(dirname(request.file), secretsPath);
   const path = relative(request.home, file);
   const sample = async (at: string, reason: string): Promise<ProjectBundle> => ({
-    bundle: await sampleBundle(USUAL.talos, request.random),
+    bundle: await sampleBundle(FALLBACK_VERSIONS.talos, request.random),
     path: at,
     isEncrypted: true,
     notes: [{ kind: 'check', place: 'secrets', what: at, reason }],

@@ -64,7 +64,7 @@ function bootsProfile({ identity, boot }: NodeSpec, { secureboot }: ImagePlan, t
   );
 }
 
-const LOOK_AGAIN_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
@@ -87,7 +87,7 @@ export async function followBootCatalog(
   let seen = followed.cluster;
   let served = serialize(seen);
   let told = '';
-  for (let wait = LOOK_AGAIN_MS; !host.signal.aborted;) {
+  for (let wait = POLL_INTERVAL_MS; !host.signal.aborted;) {
     await sleep(clock, wait, host.signal).catch(() => undefined);
     if (host.signal.aborted) return;
     try {
@@ -100,13 +100,13 @@ export async function followBootCatalog(
       seen = cluster;
       told = '';
       followed.onProblem(undefined);
-      wait = LOOK_AGAIN_MS;
+      wait = POLL_INTERVAL_MS;
     } catch (reason) {
       const why = `${file} is served as it was: ${messageOf(reason)}`;
       if (why !== told && !host.signal.aborted) host.warn(why);
       followed.onProblem(why);
       told = why;
-      wait = reason instanceof IchorError && reason.code === 'invalid-input' ? LOOK_AGAIN_MS : TRY_AGAIN_MS;
+      wait = reason instanceof IchorError && reason.code === 'invalid-input' ? POLL_INTERVAL_MS : TRY_AGAIN_MS;
     }
   }
 }

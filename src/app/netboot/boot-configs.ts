@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { BootDirectory } from '../../netboot/boot/directory.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
-import type { Standings } from '../../netboot/http/standing.ts';
+import type { DeliveryStates } from '../../netboot/http/standing.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { ConfigServerEvent } from '../../netboot/http/event.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -15,7 +15,7 @@ export interface BootConfigs {
   /** Kernel arguments that point to the config server. Empty if the node is installed or not armed; an unarmed node waits in maintenance mode. */
   argumentsFor(node: string): readonly string[];
   /** The arming and delivery status restored from the previous server's journal. */
-  readonly standings: Standings;
+  readonly standings: DeliveryStates;
   close(): void;
 }
 
@@ -41,7 +41,7 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
     tell,
   });
   const { server, port, authority, standings } = running;
-  void refreshAgain(server, host.signal);
+  void refreshPeriodically(server, host.signal);
   const leading = configArguments(`https://${address}:${port}`, authority);
   return {
     server,
@@ -52,7 +52,7 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
 }
 
 /** Refreshes periodically, because the boot server needs the arming status before a machine requests its config. */
-async function refreshAgain(server: ConfigServer, signal: AbortSignal): Promise<void> {
+async function refreshPeriodically(server: ConfigServer, signal: AbortSignal): Promise<void> {
   const clock = wallClock;
   while (!signal.aborted) {
     await sleep(clock, REFRESH_MS, signal).catch(() => undefined);
@@ -63,7 +63,7 @@ async function refreshAgain(server: ConfigServer, signal: AbortSignal): Promise<
 const REFRESH_MS = 5_000;
 
 /** Throws if an armed Secure Boot node's signed image lacks the config URL. Secure Boot accepts no external kernel arguments. */
-export function refuseUntold(
+export function requireConfigUrlInSignedImage(
   directory: BootDirectory,
   armed: readonly string[],
   { address, port }: Pick<BootConfigsRequest, 'address' | 'port'>,

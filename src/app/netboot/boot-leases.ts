@@ -3,14 +3,14 @@ import * as z from 'zod';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { LeaseNetwork } from '../../netboot/dhcp/full.ts';
 import type { Leases } from '../../netboot/dhcp/server.ts';
-import { LeaseBook, numberOf, type LeasePlan, type Reservation } from '../../netboot/dhcp/leases.ts';
+import { LeaseBook, ipv4ToNumber, type LeasePlan, type Reservation } from '../../netboot/dhcp/leases.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Interface } from './interface.ts';
 import type { ServerHost } from './host.ts';
 
-export interface LeaseNeeds {
+export interface LeaseOptions {
   /** `--addresses 10.0.4.50-10.0.4.99` */
   readonly range: string;
   readonly own: Interface;
@@ -23,7 +23,7 @@ const RUN_ID = 'netboot-leases';
 
 const record = z.object({ kind: z.literal('lease'), mac: z.string(), address: z.string() });
 
-export async function openLeases(host: ServerHost, needs: LeaseNeeds): Promise<Leases> {
+export async function openLeases(host: ServerHost, needs: LeaseOptions): Promise<Leases> {
   const { range, own, clock, cluster } = needs;
   const subnet = subnetOf(own);
   const ranges = parseRanges(range, subnet);
@@ -61,7 +61,7 @@ interface LeaseJournal {
   keep(mac: string, address: string): void;
 }
 
-async function openLeaseJournal(host: ServerHost, needs: LeaseNeeds): Promise<LeaseJournal> {
+async function openLeaseJournal(host: ServerHost, needs: LeaseOptions): Promise<LeaseJournal> {
   const { clock } = needs;
   const cluster = needs.cluster().name;
   const journal = host.surroundings.store.journal;
@@ -154,7 +154,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
     const [, first = '', last = first, prefix] = /^\s*([\d.]+)(?:\s*-\s*([\d.]+))?(?:\/(\d+))?\s*$/.exec(part) ?? [];
     const parsed = prefix === undefined ? undefined : parseCidr(`${first}/${prefix}`);
     const subnet = parsed === undefined ? own : networkOf(parsed);
-    const isRange = isInside(first, subnet) && isInside(last, subnet) && numberOf(first) <= numberOf(last);
+    const isRange = isInside(first, subnet) && isInside(last, subnet) && ipv4ToNumber(first) <= ipv4ToNumber(last);
     if (!isRange || ranges.has(subnet))
       throw new IchorError(
         'invalid-input',
@@ -165,7 +165,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
           hint: 'Write the first and the last one: 10.0.4.50-10.0.4.99. For a network behind a relay add its prefix, after a comma: 10.0.9.50-10.0.9.99/24.',
         },
       );
-    ranges.set(subnet, { from: numberOf(first), to: numberOf(last) });
+    ranges.set(subnet, { from: ipv4ToNumber(first), to: ipv4ToNumber(last) });
   }
   return ranges;
 }

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { nodesToArm } from './arming.ts';
-import type { MachineStanding } from './boot-standing.ts';
+import type { InstallTracker } from './boot-standing.ts';
 
 export interface BootOrders {
   /** Makes the nodes netboot Talos at their next start, without touching their disks. */
@@ -15,7 +15,7 @@ export interface BootOrders {
 }
 
 export interface OrderParts {
-  readonly standing: Pick<MachineStanding, 'order' | 'diskOf'>;
+  readonly standing: Pick<InstallTracker, 'order' | 'diskOf'>;
   readonly configServer: Pick<ConfigServer, 'arm'> | undefined;
   /** How long a reinstalled node may fetch its config. */
   readonly armMs: number;

@@ -5,7 +5,7 @@
 import { messageOf } from '../../base/errors.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
 import { afterStart, imageToServe, type DiskImage } from '../../netboot/boot/disk-image.ts';
-import { openStanding, type DiskState, type Standing } from '../../netboot/boot/standing.ts';
+import { openDiskStateStore, type DiskState, type DiskStateStore } from '../../netboot/boot/standing.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { sleep, wallClock } from '../../base/system.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
@@ -13,7 +13,7 @@ import { watchBoots, type BootWatch } from './boot-watch.ts';
 import { watchDisks } from './disk-watch.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 
-export interface MachineStanding {
+export interface InstallTracker {
   diskOf(node: string): DiskState;
   /** The image to serve to a node that always boots from the network. */
   diskImageOf(node: string): DiskImage | undefined;
@@ -29,7 +29,7 @@ export interface MachineStanding {
   catchUp(): Promise<boolean>;
 }
 
-export interface StandingNeeds {
+export interface InstallTrackerOptions {
   readonly source: ClusterSource;
   cluster(): Cluster;
   onStage(node: string, address: string, stage: MachineStage): void;
@@ -38,25 +38,25 @@ export interface StandingNeeds {
 }
 
 /** Poll interval for the bundle. The first `ichor apply` creates it, possibly after a machine has booted. */
-const LOOK_FOR_SECRETS_MS = 5_000;
+const BUNDLE_POLL_MS = 5_000;
 const REFRESH_MS = 5_000;
 
-export async function followStanding(host: ServerHost, needs: StandingNeeds): Promise<MachineStanding> {
-  const followed = new FollowedStanding(host, needs);
+export async function startInstallTracker(host: ServerHost, needs: InstallTrackerOptions): Promise<InstallTracker> {
+  const followed = new JournaledInstallTracker(host, needs);
   // Open an existing bundle now, so that a failure stops the command before it serves anything.
   if (needs.source.hasBundle(needs.cluster())) await followed.open();
   else void followed.openLater();
   return followed;
 }
 
-class FollowedStanding implements MachineStanding {
+class JournaledInstallTracker implements InstallTracker {
   readonly #host: ServerHost;
-  readonly #needs: StandingNeeds;
+  readonly #needs: InstallTrackerOptions;
   readonly #early = new Map<string, string>();
-  #standing: Standing | undefined;
+  #standing: DiskStateStore | undefined;
   #watch: BootWatch | undefined;
 
-  constructor(host: ServerHost, needs: StandingNeeds) {
+  constructor(host: ServerHost, needs: InstallTrackerOptions) {
     this.#host = host;
     this.#needs = needs;
   }
@@ -105,7 +105,7 @@ class FollowedStanding implements MachineStanding {
     const bundle = await source.openBundle(cluster());
     const { journal } = surroundings.store;
     const id = { name: cluster().name, id: bundle.cluster.id };
-    const standing = await openStanding({
+    const standing = await openDiskStateStore({
       journal,
       cluster: id,
       now: () => surroundings.clock.now(),
@@ -136,7 +136,7 @@ class FollowedStanding implements MachineStanding {
     const { cluster, source } = this.#needs;
     const { surroundings, signal } = this.#host;
     while (!signal.aborted && !source.hasBundle(cluster()))
-      await sleep(surroundings.clock, LOOK_FOR_SECRETS_MS, signal).catch(() => undefined);
+      await sleep(surroundings.clock, BUNDLE_POLL_MS, signal).catch(() => undefined);
     if (signal.aborted) return;
     await this.open().catch((reason: unknown) =>
       this.#host.warn(
@@ -145,7 +145,7 @@ class FollowedStanding implements MachineStanding {
     );
   }
 
-  #followDisks(standing: Standing, credentials: TalosCredentials): void {
+  #followDisks(standing: DiskStateStore, credentials: TalosCredentials): void {
     const { cluster, prepareDisk } = this.#needs;
     void watchDisks({
       ...this.#host.surroundings,
@@ -166,7 +166,7 @@ class FollowedStanding implements MachineStanding {
   }
 
   /** Periodically picks up the observations and orders of the cluster's other boot servers. */
-  async #refreshAgain(standing: Standing): Promise<void> {
+  async #refreshAgain(standing: DiskStateStore): Promise<void> {
     const { signal } = this.#host;
     while (!signal.aborted) {
       await sleep(this.#host.surroundings.clock, REFRESH_MS, signal).catch(() => undefined);

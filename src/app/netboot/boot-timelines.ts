@@ -1,7 +1,7 @@
 /** Records the progress of network boots, and reports machines that get stuck. */
 import { messageOf } from '../../base/errors.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
-import { stuckMachine, type BootNews, type Timelines } from '../../netboot/boot/timeline.ts';
+import { stuckMachine, type TimelineEvent, type Timelines } from '../../netboot/boot/timeline.ts';
 import { openTimelines, readTimelines } from '../../netboot/boot/timeline-journal.ts';
 import { sleep, type Clock } from '../../base/system.ts';
 import type { Store } from '../../store/port.ts';
@@ -9,22 +9,22 @@ import type { ServerHost } from './host.ts';
 
 export interface BootTimelines {
   timelines(): Timelines;
-  take(news: BootNews): void;
+  take(news: TimelineEvent): void;
   /** The reason why the last record could not be saved. */
   problem(): string | undefined;
 }
 
-export interface TimelineNeeds {
+export interface TimelineOptions {
   readonly clock: Clock;
   readonly cluster: string;
   tell(event: NetbootEvent): void;
 }
 
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 export async function followTimelines(
   host: ServerHost,
-  { clock, cluster, tell }: TimelineNeeds,
+  { clock, cluster, tell }: TimelineOptions,
 ): Promise<BootTimelines> {
   const journal = await openTimelines(host.surroundings.store.journal, cluster);
   const startedAt = clock.now();
@@ -34,7 +34,7 @@ export async function followTimelines(
 
   async function look(): Promise<void> {
     while (!host.signal.aborted) {
-      await sleep(clock, LOOK_MS, host.signal).catch(() => undefined);
+      await sleep(clock, POLL_INTERVAL_MS, host.signal).catch(() => undefined);
       for (const [key, timeline] of journal.timelines()) {
         const last = timeline.steps.at(-1);
         const stuck = stuckMachine(timeline, clock.now());

@@ -1,5 +1,5 @@
 /** Polls netbooted machines through the Talos API until they run from disk. */
-import { meet } from '../../observe/discovery/connect.ts';
+import { connectToMachine } from '../../observe/discovery/connect.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
@@ -36,7 +36,7 @@ export interface BootWatch {
   readonly ended: Promise<void>;
 }
 
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 const SWEEP_MS = 60_000;
 const PARALLEL = 32;
 const LONGEST_BOOT_MS = 60 * 60_000;
@@ -86,7 +86,7 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
       const nodes = parts.cluster().nodes.filter(({ name }) => expected.has(name) || (isSweep && isToBeAsked(name)));
       for (let from = 0; from < nodes.length && !signal.aborted; from += PARALLEL)
         await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => look(node).catch(() => undefined)));
-      await sleep(clock, LOOK_MS, signal).catch(() => undefined);
+      await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined);
     }
   }
 
@@ -99,16 +99,16 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
   };
 }
 
-interface Asking extends Pick<BootWatchParts, 'credentials' | 'signal'> {
+interface StageQuery extends Pick<BootWatchParts, 'credentials' | 'signal'> {
   readonly connector: TalosConnector;
 }
 
 async function stageAt(
-  { connector, credentials, signal }: Asking,
+  { connector, credentials, signal }: StageQuery,
   node: NodeSpec,
   address: string,
 ): Promise<MachineStage | undefined> {
-  const meeting = await meet({ connector, credentials, name: node.name, address }, signal);
+  const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
   if (meeting.kind === 'closed') return undefined;
   const { session, mode, identity, status } = meeting;
   try {

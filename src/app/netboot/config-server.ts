@@ -7,7 +7,7 @@ import { openServerJournal } from '../../netboot/http/journal.ts';
 import { trustedRoot } from '../../netboot/http/kernel-arguments.ts';
 import { createConfigListener } from '../../netboot/http/listener.ts';
 import { readNeighbour } from '../../netboot/http/neighbours.ts';
-import type { Standings } from '../../netboot/http/standing.ts';
+import type { DeliveryStates } from '../../netboot/http/standing.ts';
 import { decodePair } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Clock } from '../../base/system.ts';
@@ -34,7 +34,7 @@ export interface RunningConfigServer {
   readonly server: ConfigServer;
   readonly port: number;
   /** The arming and delivery status restored from the previous server's journal. */
-  readonly standings: Standings;
+  readonly standings: DeliveryStates;
   /** PEM of the CA that signed the server's certificate. */
   readonly authority: string;
   close(): void;

@@ -17,7 +17,7 @@ export interface DiskTargets {
   readonly files: ReadonlyMap<string, ServedFile>;
 }
 
-export interface DiskTargetNeeds {
+export interface DiskTargetOptions {
   readonly clock: Clock;
   readonly fetchImage: FetchImage;
   cluster(): Cluster;
@@ -28,7 +28,7 @@ type Fetched = { readonly target: BootTarget } | { readonly triedAt: number };
 /** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
-export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster }: DiskTargetNeeds): DiskTargets {
+export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster }: DiskTargetOptions): DiskTargets {
   const files = new Map<string, ServedFile>();
   const fetched = new Map<string, Fetched>();
 

@@ -3,7 +3,7 @@
  * disk writes and rollbacks.
  */
 import { parseInstallerImage } from '../../images/urls.ts';
-import { meet } from '../../observe/discovery/connect.ts';
+import { connectToMachine } from '../../observe/discovery/connect.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type DiskImage,
   type DiskImages,
 } from '../../netboot/boot/disk-image.ts';
-import { diskNewsIn } from '../../talos/installer-log.ts';
+import { parseInstallerEvent } from '../../talos/installer-log.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { sleep, type Clock } from '../../base/system.ts';
 import { TALOS_API_PORT, type TalosCredentials, type TalosNodeSession } from '../../talos-api/port.ts';
@@ -41,7 +41,7 @@ export interface DiskWatchParts {
   onEmpty(node: string): Promise<void>;
 }
 
-const LOOK_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 
 /** Runs until the signal aborts. */
 export async function watchDisks(parts: DiskWatchParts): Promise<void> {
@@ -57,7 +57,7 @@ export async function watchDisks(parts: DiskWatchParts): Promise<void> {
         .catch(() => undefined)
         .finally(() => followed.delete(node.name));
     }
-    await sleep(clock, LOOK_MS, signal).catch(() => undefined);
+    await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined);
   }
 }
 
@@ -74,7 +74,7 @@ class DiskWatch {
     const connector = createTalosConnector({ clock, dialer });
     for (const address of addressesOf(node)) {
       if ((await createTcpProbe(dialer, clock).look(address, TALOS_API_PORT, signal)) !== 'open') continue;
-      const meeting = await meet({ connector, credentials, name: node.name, address }, signal);
+      const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
       if (meeting.kind === 'closed') continue;
       const { session, mode, identity, talos, status } = meeting;
       try {
@@ -106,9 +106,9 @@ class DiskWatch {
     let writing: DiskImage | undefined;
     // Replay recent log lines if an upgrade or reboot is in progress and no disk write is recorded yet.
     const isNews = isGoing && images.writtenIn !== bootId;
-    const request = { id: 'machined', follow: true, tailLines: isNews ? LINES_OF_A_SEQUENCE : 0 };
+    const request = { id: 'machined', follow: true, tailLines: isNews ? REPLAYED_LOG_LINES : 0 };
     for await (const line of session.logs(request, { signal })) {
-      const news = diskNewsIn(line);
+      const news = parseInstallerEvent(line);
       if (news?.kind === 'writing') {
         writing = imageIn(news.installer, running);
         prepare(node, writing);
@@ -123,7 +123,7 @@ class DiskWatch {
   }
 }
 
-const LINES_OF_A_SEQUENCE = 500;
+const REPLAYED_LOG_LINES = 500;
 
 /** A custom installer has no kernel to download, so the vanilla schematic is the closest match. */
 function imageIn(installer: string, running: DiskImage): DiskImage {

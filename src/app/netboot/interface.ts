@@ -31,7 +31,7 @@ export function chooseInterface(
   const nodes = cluster.nodes.flatMap((node) => wantedIp(node) ?? []);
   const fitting =
     address === undefined
-      ? firstWithAny(
+      ? firstNonEmpty(
           there.filter((one) => subnet !== undefined && isInside(one.address, subnet)),
           there.filter(({ cidr }) => nodes.some((ip) => isInside(ip, cidr))),
           there,
@@ -49,6 +49,6 @@ export function chooseInterface(
   );
 }
 
-function firstWithAny(...lists: readonly (readonly Interface[])[]): readonly Interface[] {
+function firstNonEmpty(...lists: readonly (readonly Interface[])[]): readonly Interface[] {
   return lists.find((list) => list.length > 0) ?? [];
 }

@@ -15,7 +15,7 @@ export interface MatchboxFolder {
   asset(path: string): ServedFile | undefined;
 }
 
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 export function openMatchboxFolder(host: ServerHost, folder: string, clock: Clock): MatchboxFolder {
   let tree = readTree(folder);
@@ -33,7 +33,7 @@ export function openMatchboxFolder(host: ServerHost, folder: string, clock: Cloc
   for (const file of assets.withheld()) warnOf(file);
   void (async () => {
     while (!host.signal.aborted) {
-      await sleep(clock, LOOK_MS, host.signal).catch(() => undefined);
+      await sleep(clock, POLL_INTERVAL_MS, host.signal).catch(() => undefined);
       try {
         tree = readTree(folder);
         tell();

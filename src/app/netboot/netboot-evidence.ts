@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { messageOf } from '../../base/errors.ts';
 import { findDhcpServers } from '../../netboot/dhcp/probe.ts';
-import { closedIn, type FetchedThing, type NetbootEvidence, type TakenPort } from '../../netboot/doctor/judge.ts';
+import { findClosedPorts, type FetchResult, type NetbootEvidence, type TakenPort } from '../../netboot/doctor/judge.ts';
 import { remoteNetworks } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
 import { fetchByTftp } from '../../netboot/tftp/client.ts';
@@ -32,7 +32,7 @@ export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequ
   const { cluster, own, port, store } = request;
   const clock = wallClock;
   const http = `http://${own.address}:${port}`;
-  const server = await whatAnswers(host, http);
+  const server = await identifyHttpServer(host, http);
   const offers = await findDhcpServers({
     ...own,
     clock,
@@ -54,14 +54,14 @@ export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequ
     isRoot: process.getuid?.() === 0,
     ...(offers !== undefined && { offers }),
     taken: server === 'running' ? [] : takenPorts(own.address, port),
-    isContained: isContained(own.name),
+    isContained: isContainerInterface(own.name),
     ...(closed !== undefined && { closed }),
     fetched:
       server === 'running' ? [...(await fetchBinaries(host, own)), ...(await fetchImages(host, request, http))] : [],
   };
 }
 
-async function whatAnswers({ signal }: Probing, http: string): Promise<NetbootEvidence['server']> {
+async function identifyHttpServer({ signal }: Probing, http: string): Promise<NetbootEvidence['server']> {
   try {
     const answer = await fetch(`${http}/`, { signal: timeoutSignal(3_000, signal) });
     return (await answer.text()).startsWith('ichor serve netboot') ? 'running' : 'other';
@@ -94,7 +94,7 @@ function takenPorts(address: string, httpPort: number): readonly TakenPort[] {
 }
 
 /** True if this process is in a container and the interface is one end of a veth pair. */
-function isContained(name: string): boolean {
+function isContainerInterface(name: string): boolean {
   if (!existsSync('/.dockerenv') && !existsSync('/run/.containerenv')) return false;
   const read = (file: string): string => {
     try {
@@ -113,15 +113,15 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
     ['iptables', '-S', 'INPUT'],
   ] as const) {
     const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 });
-    if (status === 0) return closedIn(stdout, needed);
+    if (status === 0) return findClosedPorts(stdout, needed);
   }
   return undefined;
 }
 
 /** Fetches the iPXE binary for each firmware type over TFTP. */
-async function fetchBinaries({ signal }: Probing, { address }: Interface): Promise<readonly FetchedThing[]> {
+async function fetchBinaries({ signal }: Probing, { address }: Interface): Promise<readonly FetchResult[]> {
   const clock = wallClock;
-  const found: FetchedThing[] = [];
+  const found: FetchResult[] = [];
   for (const { file, arch } of FIRMWARE) {
     const url = `tftp://${address}/${file}`;
     const problem = await fetchByTftp({ server: address, file, from: address, clock, signal }).then(
@@ -140,7 +140,7 @@ async function fetchImages(
   { signal }: Probing,
   { cluster }: EvidenceRequest,
   http: string,
-): Promise<readonly FetchedThing[]> {
+): Promise<readonly FetchResult[]> {
   const urls = new Set([`${http}/boot.ipxe`]);
   for (const { identity } of cluster.nodes) {
     const [mac = '', uuid = '', serial = ''] = [identity.macs[0], identity.uuid, identity.serial];

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
 import { keepInUse } from '../../images/cache/in-use.ts';
-import { askingForConfig, type BootTarget } from '../../netboot/boot-target.ts';
+import { withConfigArguments, type BootTarget } from '../../netboot/boot-target.ts';
 import type { BootNode } from '../../netboot/boot/directory.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
 import { startBootServer } from '../../netboot/boot/server.ts';
@@ -18,10 +18,10 @@ import type { PassedSockets } from '../../netboot/passed-sockets.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { armAtStart, type Arming } from './arming.ts';
 import { followBootCatalog, loadBootCatalog, type BootCatalog } from './boot-catalog.ts';
-import { refuseUntold, startBootConfigs, type BootConfigs } from './boot-configs.ts';
+import { requireConfigUrlInSignedImage, startBootConfigs, type BootConfigs } from './boot-configs.ts';
 import { openLeases } from './boot-leases.ts';
 import { createBootOrders, type BootOrders } from './boot-orders.ts';
-import { followStanding, type MachineStanding } from './boot-standing.ts';
+import { startInstallTracker, type InstallTracker } from './boot-standing.ts';
 import { followTimelines, type BootTimelines } from './boot-timelines.ts';
 import { createDiskTargets, type DiskTargets } from './disk-targets.ts';
 import type { ClusterSource, FetchImage, ServerHost } from './host.ts';
@@ -48,7 +48,7 @@ export interface NetbootRequest {
 }
 
 /** A summary of the server's setup at startup. */
-export interface NetbootIntroduction {
+export interface NetbootSummary {
   readonly interface: string;
   readonly address: string;
   readonly http: string;
@@ -68,7 +68,7 @@ export interface NetbootIntroduction {
 }
 
 export interface RunningNetboot {
-  readonly introduction: NetbootIntroduction;
+  readonly introduction: NetbootSummary;
   /** Runs only if a node was armed at the start. */
   readonly configServer: ConfigServer | undefined;
   readonly orders: BootOrders;
@@ -94,7 +94,7 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
   }
 }
 
-interface Setting {
+interface StartupContext {
   readonly host: ServerHost;
   readonly request: NetbootRequest;
   /** Always the wall clock, even in a simulation, since firmware waits in real time. */
@@ -113,12 +113,12 @@ interface Served {
 
 interface Machines {
   readonly boots: BootTimelines;
-  readonly standing: MachineStanding;
+  readonly standing: InstallTracker;
   readonly diskTargets: DiskTargets;
   tell(event: NetbootEvent): void;
 }
 
-async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>> {
+async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, 'close'>> {
   const { host, request, clock } = setting;
   const { cluster, own, arming, unknown, addresses, ipxeFolder, matchboxFolder } = request;
   const matchbox = matchboxFolder === undefined ? undefined : openMatchboxFolder(host, matchboxFolder, clock);
@@ -127,7 +127,10 @@ async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>
     catalog: await loadBootCatalog(cluster, { ...request, matchbox }),
     configs: undefined,
   };
-  refuseUntold(served.catalog.directory, arming.nodes, { address: own.address, port: request.configPort });
+  requireConfigUrlInSignedImage(served.catalog.directory, arming.nodes, {
+    address: own.address,
+    port: request.configPort,
+  });
   // Probe before opening the ports, or this server would answer its own probe.
   const others = await findDhcpServers({
     ...own,
@@ -170,7 +173,7 @@ async function assemble(setting: Setting): Promise<Omit<RunningNetboot, 'close'>
 
 /** Refuses if another DHCP server is active, since the two could lease the same address twice. */
 async function openOwnLeases(
-  { host, request: { addresses: range, own }, clock }: Setting,
+  { host, request: { addresses: range, own }, clock }: StartupContext,
   served: Served,
   others: readonly FoundDhcpServer[] | undefined,
 ): Promise<Leases | undefined> {
@@ -183,7 +186,7 @@ async function openOwnLeases(
 }
 
 /** Tracks the machines' boot progress and disk contents. */
-async function followMachines({ host, request, clock }: Setting, served: Served): Promise<Machines> {
+async function followMachines({ host, request, clock }: StartupContext, served: Served): Promise<Machines> {
   const { source, fetchImage, own, onEvent } = request;
   const cluster = (): Cluster => served.cluster;
   const boots = await followTimelines(host, { clock, cluster: cluster().name, tell: onEvent });
@@ -195,7 +198,7 @@ async function followMachines({ host, request, clock }: Setting, served: Served)
   };
   const diskTargets = createDiskTargets(host, { clock, fetchImage, cluster });
   void keepInUse(clock, () => [...served.catalog.files.values(), ...diskTargets.files.values()], host.signal);
-  const standing = await followStanding(host, {
+  const standing = await startInstallTracker(host, {
     source,
     cluster,
     onStage(node, address, stage) {
@@ -210,7 +213,7 @@ async function followMachines({ host, request, clock }: Setting, served: Served)
   return { boots, standing, diskTargets, tell };
 }
 
-async function openConfigs(setting: Setting, { boots, standing }: Machines): Promise<BootConfigs> {
+async function openConfigs(setting: StartupContext, { boots, standing }: Machines): Promise<BootConfigs> {
   const { host, request, clock } = setting;
   const configs = await startBootConfigs(host, {
     source: request.source,
@@ -237,15 +240,15 @@ interface PortParts extends Machines {
 
 /** Opens the ports, and follows the cluster file from then on. */
 async function openPorts(
-  { host, request, clock, closeLater }: Setting,
+  { host, request, clock, closeLater }: StartupContext,
   served: Served,
   { boots, standing, diskTargets, tell, leases, matchbox, binaries }: PortParts,
-): Promise<Pick<NetbootIntroduction, 'http' | 'hearsBroadcasts'>> {
+): Promise<Pick<NetbootSummary, 'http' | 'hearsBroadcasts'>> {
   const { own, unknown, sockets } = request;
   const http = `http://${own.address}:${request.httpPort}`;
   const configArguments = (node: string): readonly string[] => served.configs?.argumentsFor(node) ?? [];
   // Fail at startup if the config arguments make a kernel command line too long.
-  for (const { name, target } of served.catalog.directory.nodes) askingForConfig(target, configArguments(name));
+  for (const { name, target } of served.catalog.directory.nodes) withConfigArguments(target, configArguments(name));
   const diskTarget = (node: BootNode): BootTarget | undefined => {
     const image = standing.diskImageOf(node.name);
     return image === undefined ? node.target : diskTargets.find(node, image);

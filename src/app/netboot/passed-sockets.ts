@@ -24,7 +24,7 @@ export function passedSockets({ env, pid, portOf = portOfDescriptor }: PassedBy)
     const descriptor = FIRST_DESCRIPTOR + index;
     const port = portOf(descriptor);
     const role = ROLES.find((one) => one === names[index]) ?? roleOf(port);
-    if (role === undefined || found[role] !== undefined) throw unfit(names[index], port);
+    if (role === undefined || found[role] !== undefined) throw unexpectedSocketError(names[index], port);
     found[role] = descriptor;
   }
   return found;
@@ -36,7 +36,7 @@ function roleOf(open: OpenPort | undefined): keyof PassedSockets | undefined {
   return open?.port === 67 || open?.port === 4011 || open?.port === 69 ? roles[open.port] : undefined;
 }
 
-function unfit(name: string | undefined, open: OpenPort | undefined): IchorError {
+function unexpectedSocketError(name: string | undefined, open: OpenPort | undefined): IchorError {
   const what = open === undefined ? 'a socket' : `${open.protocol.toUpperCase()} port ${open.port}`;
   return new IchorError(
     'invalid-input',

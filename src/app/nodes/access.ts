@@ -20,19 +20,22 @@ export interface At {
   readonly host: string;
 }
 
-export interface WayRequest {
+export interface AccessRequest {
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
   readonly surroundings: Surroundings;
   readonly at?: readonly At[] | undefined;
 }
 
-export interface OpenedWay {
+export interface OpenedAccess {
   readonly way: ReachParts;
   readonly credentials: Credentials;
 }
 
-export async function openWay(host: Host, { cluster, bundle, surroundings, at }: WayRequest): Promise<OpenedWay> {
+export async function openAccess(
+  host: Host,
+  { cluster, bundle, surroundings, at }: AccessRequest,
+): Promise<OpenedAccess> {
   const credentials = await issueCredentials(bundle, host);
   return {
     credentials,
@@ -40,7 +43,7 @@ export async function openWay(host: Host, { cluster, bundle, surroundings, at }:
       cluster,
       ...talosNetwork(withDnsNames(surroundings, cluster)),
       credentials: credentials.talos,
-      at: await placesOf(cluster, surroundings, at),
+      at: await resolveNodeAddresses(cluster, surroundings, at),
       hints: [...(await formerEndpoints(host, cluster, decodePem(bundle.certs.os.crt))), ...autoconfiguredIps(cluster)],
     },
   };
@@ -70,7 +73,7 @@ export function withDnsNames(surroundings: Surroundings, { nodes }: Cluster): Su
 }
 
 /** Resolves `--at` hosts and the DNS names of DHCP nodes. An unresolvable name is kept, since a proxy may resolve it. */
-async function placesOf(
+async function resolveNodeAddresses(
   cluster: Cluster,
   { dialer }: Surroundings,
   at: readonly At[] = [],

@@ -5,7 +5,7 @@ import { Reach } from '../../observe/discovery/node-sessions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
-import { openWay, type WayRequest } from './access.ts';
+import { openAccess, type AccessRequest } from './access.ts';
 
 export interface NodeAnswers<T> {
   /** In the order of `nodes`. */
@@ -15,12 +15,12 @@ export interface NodeAnswers<T> {
 
 export async function askNodes<T>(
   host: Host,
-  request: WayRequest,
+  request: AccessRequest,
   nodes: readonly NodeSpec[],
   question: (node: NodeSpec, session: TalosNodeSession) => Promise<T>,
 ): Promise<NodeAnswers<T>> {
   if (nodes.length === 0) return { answers: [], silent: [] };
-  const reach = new Reach((await openWay(host, request)).way);
+  const reach = new Reach((await openAccess(host, request)).way);
   const limiter = createLimiter(32);
   const ask = async (
     node: NodeSpec,

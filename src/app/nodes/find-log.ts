@@ -24,7 +24,7 @@ export async function listLogs(session: TalosNodeSession, node: string, signal: 
 
 export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pick<LogsRequest, 'id' | 'namespace'> {
   if (ids.includes(wanted)) return { id: wanted };
-  const meant = containers.filter((container) => isMeant(container, wanted));
+  const meant = containers.filter((container) => matchesContainer(container, wanted));
   const running = meant.filter(({ isRunning }) => isRunning);
   const [found, ...others] = running.length > 0 ? running : meant;
   if (found === undefined)
@@ -38,7 +38,7 @@ export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pi
   return { id: found.id, namespace: 'k8s.io' };
 }
 
-function isMeant({ id, name, pod }: ContainerInfo, wanted: string): boolean {
+function matchesContainer({ id, name, pod }: ContainerInfo, wanted: string): boolean {
   return (
     name === wanted || pod === wanted || pod.endsWith(`/${wanted}`) || id === wanted || id.startsWith(`${wanted}:`)
   );

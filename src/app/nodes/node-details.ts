@@ -10,7 +10,7 @@ import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/res
 import { findLog, listLogs, type NodeLogs } from './find-log.ts';
 import type { Host } from '../environment/host.ts';
 import { openNode } from './open-node.ts';
-import { openWay, type WayRequest } from './access.ts';
+import { openAccess, type AccessRequest } from './access.ts';
 import { readLoad, type NodeLoad } from './node-usage.ts';
 
 /** A field is undefined if the node did not report it. */
@@ -26,7 +26,7 @@ export interface MachineDetails {
   readonly unread: readonly string[];
 }
 
-export function readMachineDetails(host: Host, way: WayRequest, node: string): Promise<MachineDetails> {
+export function readMachineDetails(host: Host, way: AccessRequest, node: string): Promise<MachineDetails> {
   const options = { signal: host.signal };
   return withNode(host, way, node, async (session) => {
     const unread: string[] = [];
@@ -57,7 +57,7 @@ export interface LogTail {
 const TAIL = 500;
 
 /** Reads the last lines of a log. `name` is matched as in `ichor logs`. */
-export function readLogTail(host: Host, way: WayRequest, node: string, name = 'machined'): Promise<LogTail> {
+export function readLogTail(host: Host, way: AccessRequest, node: string, name = 'machined'): Promise<LogTail> {
   const { signal } = host;
   return withNode(host, way, node, async (session) => {
     const logs = await listLogs(session, node, signal);
@@ -71,11 +71,11 @@ export function readLogTail(host: Host, way: WayRequest, node: string, name = 'm
 
 async function withNode<T>(
   host: Host,
-  request: WayRequest,
+  request: AccessRequest,
   node: string,
   task: (session: TalosNodeSession) => Promise<T>,
 ): Promise<T> {
-  const reach = new Reach((await openWay(host, request)).way);
+  const reach = new Reach((await openAccess(host, request)).way);
   try {
     return await task((await openNode(reach, request.cluster, node, host.signal)).session);
   } finally {

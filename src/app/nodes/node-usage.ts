@@ -9,7 +9,7 @@ import { KUBERNETES_API_PORT } from '../../spec/model.ts';
 import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
 import { issueCredentials } from '../credentials/secrets.ts';
-import { talosNetwork, withDnsNames, type WayRequest } from './access.ts';
+import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
 import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { textAt } from '../../talos/effective/words.ts';
@@ -37,7 +37,7 @@ export async function readLoad(session: TalosNodeSession, options: CallOptions):
 /** Reads each node's load over the route that the observation used. Unreachable nodes map to undefined. */
 export async function readLoads(
   host: Host,
-  { cluster, bundle, surroundings }: WayRequest,
+  { cluster, bundle, surroundings }: AccessRequest,
   observation: Observation,
   nodes: readonly string[],
 ): Promise<ReadonlyMap<string, NodeLoad | undefined>> {
@@ -70,7 +70,7 @@ export interface NodePods {
 /** Asks the API server, so it works for a node that is off. */
 export async function readNodePods(
   host: Host,
-  { cluster, bundle, surroundings }: WayRequest,
+  { cluster, bundle, surroundings }: AccessRequest,
   observation: Observation,
   node: string,
 ): Promise<NodePods> {

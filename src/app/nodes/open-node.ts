@@ -13,7 +13,8 @@ export async function openNode(
 ): Promise<OpenConnection> {
   const direct = await reach.reach(node, 'thorough', signal);
   if (direct.kind === 'open') return direct;
-  const around = direct.reached.kind === 'unreachable' ? await goAround(reach, cluster, node, signal) : undefined;
+  const around =
+    direct.reached.kind === 'unreachable' ? await reachViaControlPlane(reach, cluster, node, signal) : undefined;
   if (around?.kind === 'open') return around;
   const { reached } = direct;
   if (reached.kind === 'foreign')
@@ -35,7 +36,7 @@ export async function openNode(
   });
 }
 
-async function goAround(
+async function reachViaControlPlane(
   reach: Reach,
   cluster: Cluster,
   node: string,

@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, type Clock } from '../../base/system.ts';
 import { NEWEST } from '../../catalog/versions.ts';
-import { meet } from '../../observe/discovery/connect.ts';
+import { connectToMachine } from '../../observe/discovery/connect.ts';
 import { scanSubnet, searchRanges } from '../../observe/discovery/subnet-scan.ts';
 import { surveyMachine, type Survey } from '../../observe/discovery/survey.ts';
 import { createTcpProbe, type PortProbe } from '../../observe/discovery/tcp-probe.ts';
@@ -33,7 +33,7 @@ export async function findMachines(host: Host, surroundings: Surroundings, subne
   const connector = ports?.talos ?? createTalosConnector({ clock, dialer });
   const { talos: credentials } = await issueCredentials(await throwawayBundle(host, NEWEST.patch), host);
   const examine = async (address: string): Promise<Survey | FoundMachines['skipped'][number]> => {
-    const meeting = await meet({ connector, credentials, name: address, address }, signal);
+    const meeting = await connectToMachine({ connector, credentials, name: address, address }, signal);
     if (meeting.kind === 'closed')
       return {
         address,

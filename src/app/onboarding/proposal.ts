@@ -30,7 +30,7 @@ export interface ClusterProposal {
 }
 
 /** Settings from the command line. */
-export interface ClusterWishes {
+export interface ProposalOptions {
   readonly name: string;
   /** The requested count. If there are fewer machines, the largest odd number that fits is used. */
   readonly controlPlanes: number;
@@ -42,7 +42,7 @@ export interface ClusterWishes {
 
 const DEFAULT_TIME_SERVER = 'time.cloudflare.com';
 
-export function proposeCluster(machines: readonly Survey[], wishes: ClusterWishes): ClusterProposal {
+export function proposeCluster(machines: readonly Survey[], wishes: ProposalOptions): ClusterProposal {
   const count =
     machines.length >= wishes.controlPlanes ? wishes.controlPlanes : machines.length - 1 + (machines.length % 2);
   const planes = new Set(machines.toSorted(compareForControlPlane).slice(0, count));

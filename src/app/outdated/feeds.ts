@@ -18,8 +18,8 @@ export interface Release {
   readonly kubeVersion?: string | undefined;
 }
 
-const MOST_BYTES = 32 * 2 ** 20;
-const MOST_PAGES = 20;
+const MAX_BYTES = 32 * 2 ** 20;
+const MAX_PAGES = 20;
 
 const versionList = z.array(z.string());
 const tagList = z.object({ tags: versionList.nullable() });
@@ -40,11 +40,11 @@ export function feedName(feed: Feed): string {
 export async function readFeed(feed: Feed, fetch: Fetch): Promise<readonly Release[]> {
   switch (feed.kind) {
     case 'factory': {
-      const text = await readBelow(fetch, feed.url, 'versions');
+      const text = await fetchFromBase(fetch, feed.url, 'versions');
       return decoded(() => versionList.parse(JSON.parse(text))).map((version) => ({ version }));
     }
     case 'helm': {
-      const text = await readBelow(fetch, feed.url, 'index.yaml');
+      const text = await fetchFromBase(fetch, feed.url, 'index.yaml');
       // In the failsafe schema a version such as 1.10 stays text.
       return decoded(() =>
         releaseList.parse(helmIndex.parse(parse(text, { schema: 'failsafe', logLevel: 'error' })).entries[feed.chart]),
@@ -68,7 +68,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
   const pages: string[][] = [];
   let path: string | undefined = `/v2/${registry.repository}/tags/list?n=1000`;
   while (path !== undefined) {
-    if (pages.length === MOST_PAGES) throw new IchorError('failed', `it has more than ${MOST_PAGES} pages of tags`);
+    if (pages.length === MAX_PAGES) throw new IchorError('failed', `it has more than ${MAX_PAGES} pages of tags`);
     const response: Response = await request(registry.fetch, new URL(path, registry.base).href);
     const text = await textOf(response);
     pages.push(decoded(() => tagList.parse(JSON.parse(text))).tags ?? []);
@@ -78,7 +78,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
 }
 
 /** Fetches a file below `base`. Credentials in the URL are sent only to that origin, and never appear in messages. */
-async function readBelow(fetch: Fetch, base: string, file: string): Promise<string> {
+async function fetchFromBase(fetch: Fetch, base: string, file: string): Promise<string> {
   const { origin, pathname, username, password } = new URL(base);
   const headers = {
     authorization: `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}`,
@@ -97,7 +97,7 @@ async function textOf({ ok, status, body }: Response): Promise<string> {
   let size = 0;
   for await (const chunk of body ?? []) {
     size += chunk.length;
-    if (size > MOST_BYTES) throw new IchorError('failed', `its answer exceeds ${MOST_BYTES / 2 ** 20} MiB`);
+    if (size > MAX_BYTES) throw new IchorError('failed', `its answer exceeds ${MAX_BYTES / 2 ** 20} MiB`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

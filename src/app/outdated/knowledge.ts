@@ -13,7 +13,7 @@ import type { Surroundings } from '../environment/surroundings.ts';
 import type { Component } from './components.ts';
 import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
 
-export interface Knowledge {
+export interface ReleaseProvenance {
   readonly from: 'live' | 'cache' | 'built-in';
   /** ISO 8601. */
   readonly asOf: string;
@@ -23,7 +23,7 @@ export interface Knowledge {
 }
 
 export interface KnownComponent extends Component {
-  readonly knowledge: Knowledge;
+  readonly knowledge: ReleaseProvenance;
 }
 
 const DEADLINE_MS = 20_000;

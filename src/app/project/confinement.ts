@@ -28,7 +28,9 @@ export function confinementFindings(limits: Confinement, cluster: Cluster): read
     ...referenceFindings(limits, resolved, cluster.file),
     ...Object.values(gitOpsOf(cluster)).map((wants) => repositoryFinding(limits, wants)),
     ...recipesOf(cluster).flatMap(({ source }) =>
-      source.kind === 'chart' ? chartFinding(limits, source) : source.places.map((one) => placeFinding(limits, one)),
+      source.kind === 'chart'
+        ? chartFinding(limits, source)
+        : source.places.map((one) => manifestLocationFinding(limits, one)),
     ),
     backupFinding(limits, cluster.backup?.to),
   ].filter((finding) => finding !== undefined);
@@ -57,7 +59,7 @@ function outside(path: string): Finding {
 }
 
 /** Checks a manifest's location. HTTP URLs are always allowed. */
-export function placeFinding(limits: Confinement, place: string): Finding | undefined {
+export function manifestLocationFinding(limits: Confinement, place: string): Finding | undefined {
   return /^https?:\/\//.test(place) ? undefined : pathFinding(limits, place);
 }
 

@@ -17,7 +17,7 @@ export interface FleetMember {
 /** Returns clusters in the order of `paths`, sorted by path within a folder. Names must be unique, since they key locks, journals and consents. */
 export async function findFleet(host: Host, paths: readonly string[]): Promise<readonly FleetMember[]> {
   const named = paths.flatMap((path) =>
-    isFolder(resolve(host.cwd, path)) ? someClusterFilesIn(host.cwd, path) : path,
+    isFolder(resolve(host.cwd, path)) ? requireClusterFilesIn(host.cwd, path) : path,
   );
   const files = [...new Map(named.map((file) => [resolve(host.cwd, file), file])).values()];
   const members = await Promise.all(files.map((file) => memberOf(host, file)));
@@ -37,13 +37,13 @@ async function memberOf(host: Host, file: string): Promise<FleetMember> {
 }
 
 /** Recognises cluster files without parsing them, so that a file with a syntax error is reported instead of skipped. */
-const OF_ICHOR = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["']?\s*:/m;
+const CLUSTER_FILE_PATTERN = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["']?\s*:/m;
 
 /** Lists a folder's cluster files. Skips base files that others extend, unless they have their own name and endpoint. */
 export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
   const found = yamlFilesIn(cwd, folder).flatMap((file) => {
     const text = readTextFile(resolve(cwd, file), file);
-    return OF_ICHOR.test(text) ? { file, keys: keysOf(text) } : [];
+    return CLUSTER_FILE_PATTERN.test(text) ? { file, keys: keysOf(text) } : [];
   });
   const extended = new Set(
     found.flatMap(({ file, keys }) =>
@@ -55,7 +55,7 @@ export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
     .map(({ file }) => file);
 }
 
-function someClusterFilesIn(cwd: string, folder: string): readonly string[] {
+function requireClusterFilesIn(cwd: string, folder: string): readonly string[] {
   const files = clusterFilesIn(cwd, folder);
   if (files.length > 0) return files;
   throw new IchorError('not-found', `${folder} has no cluster file`, {

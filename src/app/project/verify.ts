@@ -34,7 +34,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
   };
   const renderer = createRenderer({ cluster, ...secrets });
   const inputOf = createInputs(cluster, secrets);
-  const found = gathered(
+  const found = groupAcrossNodes(
     cluster,
     cluster.nodes.flatMap((node) => {
       const input = inputOf(node);
@@ -50,13 +50,13 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
     }),
   );
   return [
-    ...joined(withoutSampleFindings(cluster, found), lintConfigs(cluster, configs)),
+    ...mergeFindings(withoutSampleFindings(cluster, found), lintConfigs(cluster, configs)),
     ...manifestFindings(host, cluster),
   ];
 }
 
 /** Merges findings. If Talos' validation and a lint rule flag the same value, keeps the rule's finding, which has better advice. */
-function joined(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
+function mergeFindings(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
   const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
   const told = new Set(linted.map(keyOf));
   return [...verified.filter((finding) => finding.where === undefined || !told.has(keyOf(finding))), ...linted];
@@ -72,8 +72,8 @@ export function verifyRendered(
   rendered: ReadonlyMap<string, RenderedNode>,
   secrets: Secrets,
 ): readonly Finding[] {
-  return joined(
-    gathered(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
+  return mergeFindings(
+    groupAcrossNodes(cluster, eachRendered(cluster, rendered, secrets, verifyNode)),
     lintRendered(cluster, rendered),
   );
 }
@@ -88,13 +88,13 @@ export function verifySome(
     representatives(cluster.nodes.filter(({ name }) => rendered.has(name))).map(({ name }) => name),
   );
   const looked = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
-  const found = gathered(
+  const found = groupAcrossNodes(
     cluster,
     eachRendered(cluster, looked, secrets, (input, one) =>
       chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
     ),
   );
-  return joined(found, lintRendered(cluster, rendered));
+  return mergeFindings(found, lintRendered(cluster, rendered));
 }
 
 function eachRendered(
@@ -124,7 +124,7 @@ function refusal(reason: unknown, node: string): Finding {
 }
 
 /** A mistake in one line of the file that affects many nodes is reported once. */
-function gathered(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
+function groupAcrossNodes(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
   const findings = markAccepted(cluster, found);
   const groups = new Map<string, Finding[]>();
   for (const finding of findings) {

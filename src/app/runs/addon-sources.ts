@@ -19,10 +19,10 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import { standInManifests, withOperators } from '../../sim/cluster/stand-ins.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { chartFinding, placeFinding, refuseFinding } from '../project/confinement.ts';
+import { chartFinding, manifestLocationFinding, refuseFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
 import { webFetch } from '../environment/surroundings.ts';
-import { simulatedKept } from '../backups/kept-secrets.ts';
+import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 
 export function apiAccess(
@@ -71,7 +71,7 @@ export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions
       );
     },
     async readFile(place, signal) {
-      if (confinement !== undefined) refuseFinding(placeFinding(confinement, place));
+      if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
       if (!isAddress(place)) {
         const text = await readTextFile(resolve(host.cwd, place), place);
         return isSopsText(text) ? decryptSops(text, place, await sources.identities()) : text;
@@ -100,9 +100,9 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
       checkout === undefined ? undefined : readCheckout(resolve(host.cwd, checkout)),
     async readFile(place, signal) {
       if (isAddress(place)) return simulatedAddons.readFile(place, signal);
-      const saved = place === cluster.keep?.file ? simulatedKept(place, simulated) : undefined;
+      const saved = place === cluster.keep?.file ? simulatedKeptSecretsPath(place, simulated) : undefined;
       if (saved !== undefined && existsSync(saved)) return addonSources(unconfined, cluster).readFile(saved, signal);
-      if (host.confinement !== undefined) refuseFinding(placeFinding(host.confinement, place));
+      if (host.confinement !== undefined) refuseFinding(manifestLocationFinding(host.confinement, place));
       const text = readTextFile(resolve(host.cwd, place), place);
       if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
       const opened = await real.readFile(place, signal).catch((reason: unknown) => {

@@ -24,7 +24,7 @@ export function declaredGates(
   const { gates = [] } = cluster;
   if (gates.length === 0) return undefined;
   return async ({ node, when, skips }, signal) => {
-    const around = { ...placeOf(host, cluster, { node, when }), signal, withinMs: commandMs };
+    const around = { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: commandMs };
     const answers = await Promise.all(
       gates
         .filter(({ name }) => !skips(name))
@@ -46,7 +46,7 @@ export function declaredGates(
 
 export function declaredCommands(host: Pick<Host, 'cwd' | 'env'>, cluster: Cluster): readonly GateCommands[] {
   const commandOf = (words: readonly string[], when: string) => (node: string, signal: AbortSignal) =>
-    runCommand(words, { ...placeOf(host, cluster, { node, when }), signal, withinMs: COMMAND_MS });
+    runCommand(words, { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: COMMAND_MS });
   return (cluster.gates ?? []).flatMap(({ name, before, after }) =>
     before === undefined && after === undefined
       ? []
@@ -58,7 +58,7 @@ export function declaredCommands(host: Pick<Host, 'cwd' | 'env'>, cluster: Clust
   );
 }
 
-function placeOf(
+function commandEnvironment(
   host: Pick<Host, 'cwd' | 'env'>,
   cluster: Cluster,
   { node, when }: { readonly node: string; readonly when: string },

@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
-import { provideImages, type ImageWish, type Publication } from '../../images/factory/provide-images.ts';
+import { provideImages, type RequiredImage, type Publication } from '../../images/factory/provide-images.ts';
 import type { Fetch } from '../../images/http.ts';
 import { pulledImages, type Step } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -43,7 +43,7 @@ export function createStepPreparation(
 export async function provide(
   host: Host,
   cluster: Cluster,
-  { access, wanted }: { readonly access: FactoryAccess; readonly wanted: readonly ImageWish[] },
+  { access, wanted }: { readonly access: FactoryAccess; readonly wanted: readonly RequiredImage[] },
   signal: AbortSignal,
 ): Promise<void> {
   if (wanted.length === 0) return;
@@ -59,7 +59,8 @@ export async function provide(
       open: (base) => createFactoryClient({ base, fetch, clock }),
       publish: (publication) => approve(host, access, publication),
       report: (text) => host.say(access.isSimulated === true ? `simulated: ${text}` : text),
-      elsewhere: access.isRun === true ? (nodes, factory) => elsewhere(cluster.file, nodes, factory) : undefined,
+      elsewhere:
+        access.isRun === true ? (nodes, factory) => submitElsewhereHint(cluster.file, nodes, factory) : undefined,
     },
     wanted,
     signal,
@@ -77,7 +78,7 @@ async function approve(user: Host, access: FactoryAccess, { host, lines }: Publi
     throw new IchorError('refused', `the schematics were not submitted to ${host}`, { hint });
 }
 
-function elsewhere(file: string, nodes: readonly string[], factory: string): string {
+function submitElsewhereHint(file: string, nodes: readonly string[], factory: string): string {
   const texts = nodes.map((node) => `ichor image schematic --file ${shellWord(file)} --node ${node} > ${node}.yaml`);
   const posts = nodes.map((node) => `curl --data-binary @${node}.yaml ${shellWord(`${factory}/schematics`)}`);
   return [

@@ -1,7 +1,7 @@
 /** Sets up power control: real devices with the file's secrets, or simulated devices with sample secrets. */
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { fieldsOf } from '../../base/record.ts';
 import { wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
@@ -16,7 +16,7 @@ import type { Host } from '../environment/host.ts';
 import { resolverOf } from './proxmox.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 
-export interface PowerPlace {
+export interface PowerOptions {
   readonly cluster: Cluster;
   /** The cluster id from the bundle. The boot server keys its orders by this id. */
   readonly clusterId: string;
@@ -25,7 +25,7 @@ export interface PowerPlace {
 }
 
 /** Secrets and connections are opened lazily, when a node is first used. */
-export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerPlace): PowerOf {
+export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerOptions): PowerOf {
   const { clock, dialer, simulated, store, ports } = surroundings;
   const standing = {
     journal: store.journal,
@@ -57,7 +57,10 @@ function readAuthority({ cwd }: Host, path: string): string {
     return readTextFile(resolve(cwd, path), path);
   } catch (cause) {
     const hint = 'Its path is relative to the cluster file.';
-    throw new IchorError('not-found', `the authority ${path} cannot be read: ${whyFile(cause)}`, { hint, cause });
+    throw new IchorError('not-found', `the authority ${path} cannot be read: ${describeFileError(cause)}`, {
+      hint,
+      cause,
+    });
   }
 }
 

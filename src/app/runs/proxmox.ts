@@ -1,7 +1,7 @@
 /** Sets up access to the Proxmox clusters that host a cluster's VMs: tokens, certificates and images. */
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { createNodeMachines, type BootImage, type NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { ProxmoxSession, ProxmoxTrust } from '../../providers/proxmox/port.ts';
 import { createSocketProxmoxConnector } from '../../providers/proxmox/sockets.ts';
@@ -89,7 +89,7 @@ async function trustOf(host: Sources, { fingerprint, ca }: ProxmoxApi): Promise<
   try {
     return { kind: 'authority', pem: readTextFile(resolve(host.cwd, ca), ca) };
   } catch (reason) {
-    throw new IchorError('not-found', `\`proxmox.ca\` ${ca} cannot be read: ${whyFile(reason)}`, {
+    throw new IchorError('not-found', `\`proxmox.ca\` ${ca} cannot be read: ${describeFileError(reason)}`, {
       hint: 'It is /etc/pve/pve-root-ca.pem of any host of the Proxmox cluster; its path is relative to the cluster file.',
       cause: reason,
     });

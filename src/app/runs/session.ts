@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
-import { createServerLook } from '../../kubernetes/server-look.ts';
+import { createServerInspector } from '../../kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import type { EventSink } from '../../lifecycle/core/index.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../lifecycle/lifecycle.ts';
@@ -14,19 +14,19 @@ import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { asConfigured } from '../../render/configured.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
-import type { GrowingBundle } from '../../secrets/bundle.ts';
+import type { PendingBundle } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, RebootMode } from '../../spec/model.ts';
 import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { listBackupsInTime } from '../backups/backup-places.ts';
+import { listBackupsWithTimeout } from '../backups/backup-places.ts';
 import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
 import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
 import { readUpkeep } from '../diagnosis/upkeep.ts';
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
-import { openWay, withDnsNames, type At } from '../nodes/access.ts';
+import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
 import { openFeatures, sampleFeatures } from '../project/features.ts';
 import { manifestFindings } from '../project/own-manifests.ts';
@@ -41,8 +41,8 @@ const PARALLEL = 32;
 
 export interface SessionRequest {
   readonly cluster: Cluster;
-  /** A `GrowingBundle` is still being generated. No config is sent until it is complete. */
-  readonly bundle: SecretsBundle | GrowingBundle;
+  /** A `PendingBundle` is still being generated. No config is sent until it is complete. */
+  readonly bundle: SecretsBundle | PendingBundle;
   /** True if the bundle is temporary and nothing is sent. No other secret is opened then. */
   readonly isThrowaway?: boolean;
   /**
@@ -71,7 +71,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   const { cluster } = request;
   const surroundings = withDnsNames(request.surroundings, cluster);
   const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
-  const { way, credentials } = await openWay(host, { cluster, bundle, surroundings, at: request.at });
+  const { way, credentials } = await openAccess(host, { cluster, bundle, surroundings, at: request.at });
   const reach = new Reach(way);
   const configs = await configsOf(host, request, reach).catch((reason: unknown) => {
     reach.close();
@@ -106,7 +106,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
         : addonsOfSimulation(host, cluster, surroundings.simulated),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
-    lookAtServer: createServerLook({ ...surroundings, caPem: credentials.kubernetes.caPem }),
+    lookAtServer: createServerInspector({ ...surroundings, caPem: credentials.kubernetes.caPem }),
     digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
@@ -116,7 +116,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
-    listBackups: (signal) => listBackupsInTime({ ...host, signal }, cluster, surroundings),
+    listBackups: (signal) => listBackupsWithTimeout({ ...host, signal }, cluster, surroundings),
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],

@@ -78,7 +78,7 @@ export function conditionText(condition: Condition): string {
 }
 
 /** True if the condition passed or does not apply. */
-export function isRight({ state }: Condition): boolean {
+export function isPassedOrSkipped({ state }: Condition): boolean {
   return state === 'succeeded' || state === 'skipped';
 }
 

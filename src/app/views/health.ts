@@ -9,7 +9,7 @@ import { controlPlanes, type Cluster } from '../../spec/model.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
-export interface HealthScene {
+export interface HealthViewInput {
   readonly cluster: Cluster;
   /** Covers all nodes, even if only some are shown. */
   readonly observation: Observation;
@@ -24,7 +24,7 @@ export interface Health {
   readonly count: string;
 }
 
-export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthScene): Health {
+export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthViewInput): Health {
   const ready = nodes.filter(isReady).length;
   const all = counted(nodes.length, 'node');
   // Only Kubernetes knows which nodes are ready.
@@ -53,7 +53,7 @@ export interface NodeRow {
   readonly disk: string;
 }
 
-export function nodeRows(scene: HealthScene, nodes: readonly NodeObservation[]): readonly NodeRow[] {
+export function nodeRows(scene: HealthViewInput, nodes: readonly NodeObservation[]): readonly NodeRow[] {
   const planes = new Set(controlPlanes(scene.cluster).map(({ name }) => name));
   return nodes.map((seen) => {
     const { node, reached, facts } = seen;
@@ -88,7 +88,10 @@ function isReady({ reached, facts }: NodeObservation): boolean {
 /** The STATE column of an unreachable node, keyed by the rule that diagnosed it. */
 const STATES: Readonly<Record<string, string>> = { 'powered-off': 'powered off', 'vm-missing': 'no VM' };
 
-function stateOf({ causes }: HealthScene, { node, reached, facts }: NodeObservation): Pick<NodeRow, 'state' | 'tone'> {
+function stateOf(
+  { causes }: HealthViewInput,
+  { node, reached, facts }: NodeObservation,
+): Pick<NodeRow, 'state' | 'tone'> {
   if (reached.kind === 'maintenance') return { state: 'maintenance', tone: 'warning' };
   if (reached.kind !== 'secure')
     return {
@@ -103,7 +106,7 @@ function stateOf({ causes }: HealthScene, { node, reached, facts }: NodeObservat
   return found.waitsForCni ? { state: 'waits for a CNI', tone: 'warning' } : { state: 'NotReady', tone: 'bad' };
 }
 
-function marksOf({ cluster }: HealthScene, { facts }: NodeObservation): NodeRow['marks'] {
+function marksOf({ cluster }: HealthViewInput, { facts }: NodeObservation): NodeRow['marks'] {
   const isCordoned = valueOf(facts.kubernetesNode)?.schedulable === false;
   const hasVip = valueOf(facts.addresses)?.some((address) => address.split('/')[0] === cluster.network.vip) === true;
   return [...(isCordoned ? (['cordoned'] as const) : []), ...(hasVip ? (['VIP'] as const) : [])];

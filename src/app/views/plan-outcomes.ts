@@ -7,7 +7,7 @@ import {
   barringFindings,
   outcomeOf,
   sends,
-  takesTurns,
+  countsTowardDisruptionLimit,
   traitsOf,
   type Outcome,
   type Step,
@@ -16,7 +16,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { namesIn, withNodes, type PlanViewInput } from './plan-scene.ts';
 
 type Change = NonNullable<Outcome['change']>;
 
@@ -34,10 +34,10 @@ export interface OutcomeRow {
 /** Change kinds in priority order. A node with several kinds is marked with the first. */
 const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
 /** Above this many rows, per-node details appear only with `--verbose`. */
-const MOST_DETAILED_ROWS = 8;
-const MOST_SETTINGS = 14;
+const MAX_DETAILED_ROWS = 8;
+const MAX_SETTINGS = 14;
 
-export function goalOf(scene: PlanScene): string {
+export function goalOf(scene: PlanViewInput): string {
   const { plan, cluster } = scene;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
@@ -60,25 +60,25 @@ export function goalOf(scene: PlanScene): string {
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
 
-export function outcomeRows(scene: PlanScene): readonly OutcomeRow[] {
+export function outcomeRows(scene: PlanViewInput): readonly OutcomeRow[] {
   const detailed = nodeRows(scene, true);
   const rows = [
     ...settingRows(scene),
-    ...(detailed.length <= MOST_DETAILED_ROWS ? detailed : nodeRows(scene, false)),
+    ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(scene, false)),
     ...clusterRows(scene),
   ];
   return rows.length > 0 ? rows : waitRows(scene);
 }
 
-function nodeRows(scene: PlanScene, hasDetails: boolean): readonly OutcomeRow[] {
+function nodeRows(scene: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
   const { plan, cluster, observation } = scene;
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
   const fates = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
     const role = cluster.nodes.find(({ name }) => name === node)?.role;
-    const hasTurn = steps.some((step) => takesTurns(step, observation));
+    const hasTurn = steps.some((step) => countsTowardDisruptionLimit(step, observation));
     const atOnce = role === 'worker' ? Math.max(1, cluster.limits.maxUnavailable) : 1;
     // Control planes and workers are rolled separately.
-    return { node, ...fateOf(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
+    return { node, ...mergeOutcomes(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
   });
   return [...groupBy(fates, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
     const [{ change, text, turn }] = alike;
@@ -89,15 +89,15 @@ function nodeRows(scene: PlanScene, hasDetails: boolean): readonly OutcomeRow[] 
   });
 }
 
-function clusterRows(scene: PlanScene): readonly OutcomeRow[] {
+function clusterRows(scene: PlanViewInput): readonly OutcomeRow[] {
   const steps = scene.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
   return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
-    .map((alike) => fateOf(alike, true))
+    .map((alike) => mergeOutcomes(alike, true))
     .map(({ change, text }) => ({ change, names: 'cluster', text }));
 }
 
 /** Rows for a plan that only waits. */
-function waitRows(scene: PlanScene): readonly OutcomeRow[] {
+function waitRows(scene: PlanViewInput): readonly OutcomeRow[] {
   const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
     `wait for ${node === undefined ? waitingFor : waitingFor.replaceAll(node, 'NODE')}`;
@@ -115,7 +115,10 @@ function isOfCluster(step: Step): boolean {
 }
 
 /** Merges the steps' outcomes. Identical texts, as for control plane components, appear once. */
-function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change: Change; readonly text: string } {
+function mergeOutcomes(
+  steps: readonly Step[],
+  hasDetails: boolean,
+): { readonly change: Change; readonly text: string } {
   const outcomes = steps.map(outcomeOf);
   const texts = outcomes.map(
     ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
@@ -126,7 +129,7 @@ function fateOf(steps: readonly Step[], hasDetails: boolean): { readonly change:
   };
 }
 
-function settingRows(scene: PlanScene): readonly OutcomeRow[] {
+function settingRows(scene: PlanViewInput): readonly OutcomeRow[] {
   const all = scene.plan.steps.flatMap((step) => settingsOf(scene, step));
   const settings = [...groupBy(all, ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
     ...alike[0],
@@ -140,9 +143,9 @@ function settingRows(scene: PlanScene): readonly OutcomeRow[] {
       index === 0 ? { change: 'change', names, text, note } : { names: '', text, note },
     ),
   );
-  if (scene.isVerbose === true || rows.length <= MOST_SETTINGS + 1) return rows;
-  const rest = `and ${rows.length - MOST_SETTINGS} more settings (--verbose shows them)`;
-  return [...rows.slice(0, MOST_SETTINGS), { names: '', text: rest, isAside: true }];
+  if (scene.isVerbose === true || rows.length <= MAX_SETTINGS + 1) return rows;
+  const rest = `and ${rows.length - MAX_SETTINGS} more settings (--verbose shows them)`;
+  return [...rows.slice(0, MAX_SETTINGS), { names: '', text: rest, isAside: true }];
 }
 
 interface Setting {
@@ -152,7 +155,7 @@ interface Setting {
 }
 
 /** A step has only the new value of a setting. The observation adds the old one, and its effect. */
-function settingsOf({ observation }: PlanScene, step: Step): readonly Setting[] {
+function settingsOf({ observation }: PlanViewInput, step: Step): readonly Setting[] {
   const seen = nodeIn(observation, step.node ?? '');
   const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));
   return (outcomeOf(step).settings ?? []).map((text) => {
@@ -205,7 +208,7 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
 const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unread', 'vm-unread', 'addon-not-compared']);
 
 /** The message for an empty plan. It claims a full match only if every node was observed and none was excluded. */
-export function nothingText({ plan, isPartial }: PlanScene): string {
+export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
   const barred = barringFindings(plan);

@@ -9,8 +9,8 @@ import {
   skippedGates,
   traitsOf,
   withoutNodeName,
-  wordOf,
-  wordsFor,
+  consentToken,
+  consentTokens,
   type PlannedConsent,
   type Step,
 } from '../../lifecycle/core/index.ts';
@@ -19,12 +19,12 @@ import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
-import { namesIn, withNodes, type PlanScene } from './plan-scene.ts';
+import { namesIn, withNodes, type PlanViewInput } from './plan-scene.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
 /** Above this many `--confirm` values, a pattern is shown instead. The refusal still lists them all. */
-const MOST_WORDS = 3;
+const MAX_LISTED_CONSENTS = 3;
 
 /** True for findings that a non-empty plan shows in its own summary. */
 export function isRisk({ rule }: Finding): boolean {
@@ -48,7 +48,7 @@ export interface Risks {
   readonly givenConsents: readonly RiskRow[];
 }
 
-export function risksOf(scene: PlanScene): Risks {
+export function risksOf(scene: PlanViewInput): Risks {
   const sentences = (texts: readonly string[]): readonly string[] => texts.map((text) => text.replace(/\.?$/, '.'));
   return {
     erased: erasedRows(scene),
@@ -61,7 +61,7 @@ export function risksOf(scene: PlanScene): Risks {
   };
 }
 
-function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
+function declared(scene: PlanViewInput, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
   const texts = scene.plan.steps.flatMap((step) => {
     const text = outcomeOf(step)[part];
     return typeof text === 'string' ? { text, node: step.node } : [];
@@ -70,7 +70,7 @@ function declared(scene: PlanScene, part: 'before' | 'irreversible' | 'unavailab
   return all.length === 0 ? [] : [all.join('; ')];
 }
 
-function erasedRows(scene: PlanScene): readonly RiskRow[] {
+function erasedRows(scene: PlanViewInput): readonly RiskRow[] {
   const ofSteps = scene.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
     const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
@@ -94,7 +94,7 @@ function erasedRows(scene: PlanScene): readonly RiskRow[] {
 }
 
 /** The step's erase consents. Excludes consents with the same `--confirm` value but a different loss, such as losing the only voter. */
-function erasuresOf({ plan: { consents = [] } }: PlanScene, step: Step): readonly PlannedConsent[] {
+function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): readonly PlannedConsent[] {
   const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
   const subjects = [confirm].flat();
   return consents.filter(
@@ -103,7 +103,7 @@ function erasuresOf({ plan: { consents = [] } }: PlanScene, step: Step): readonl
 }
 
 /** Losses that no step of this plan lists itself: the data disks of a VM, and what a later round erases. */
-function furtherErasures(scene: PlanScene): readonly PlannedConsent[] {
+function furtherErasures(scene: PlanViewInput): readonly PlannedConsent[] {
   const { steps, consents = [] } = scene.plan;
   const listed = new Set(steps.flatMap((step) => erasuresOf(scene, step)));
   return consents.filter(
@@ -120,21 +120,21 @@ function isGiven({ givenAs }: PlannedConsent): boolean {
 }
 
 function flagOf(consents: readonly PlannedConsent[]): string {
-  const words = wordsFor(consents);
+  const words = consentTokens(consents);
   const patterns = consents.map(
-    (one) => one.coveredBy ?? (one.node ? wordOf(one).replace(`:${one.node}`, ':NODE') : wordOf(one)),
+    (one) => one.coveredBy ?? (one.node ? consentToken(one).replace(`:${one.node}`, ':NODE') : consentToken(one)),
   );
-  return `--confirm ${(words.length <= MOST_WORDS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
+  return `--confirm ${(words.length <= MAX_LISTED_CONSENTS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
 }
 
 /** Omits optional consents: a missing one appears beside the change it blocks, and a given one appears as a step. */
-function consentRows(scene: PlanScene, areGiven: boolean): readonly RiskRow[] {
+function consentRows(scene: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = scene;
   const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...furtherErasures(scene)]);
   const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({
-      label: `${wordOf(one)}${one.givenAs === wordOf(one) ? '' : ` (given as ${one.givenAs})`}`,
+      label: `${consentToken(one)}${one.givenAs === consentToken(one) ? '' : ` (given as ${one.givenAs})`}`,
       text: one.loss,
     }));
   const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
@@ -148,7 +148,7 @@ function consentRows(scene: PlanScene, areGiven: boolean): readonly RiskRow[] {
   }));
 }
 
-function irreversible(scene: PlanScene): readonly string[] {
+function irreversible(scene: PlanViewInput): readonly string[] {
   const { findings, consents = [] } = scene.plan;
   const own = findings.filter(
     ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
@@ -156,7 +156,7 @@ function irreversible(scene: PlanScene): readonly string[] {
   return [...declared(scene, 'irreversible'), ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat())];
 }
 
-function unavailable(scene: PlanScene): readonly string[] {
+function unavailable(scene: PlanViewInput): readonly string[] {
   const { plan, cluster, observation } = scene;
   const down = plan.steps.filter(
     (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
@@ -190,7 +190,7 @@ function unavailable(scene: PlanScene): readonly string[] {
 
 /** Describes the plan's effect on the Kubernetes API. Undefined if there is nothing certain to say. */
 function apiText(
-  { plan, cluster, observation }: PlanScene,
+  { plan, cluster, observation }: PlanViewInput,
   down: readonly Step[],
   hasGaps: boolean,
 ): string | undefined {
@@ -216,7 +216,7 @@ function apiText(
 }
 
 /** Lists the gates, because approving the plan lets their commands run on this computer. */
-function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanScene): readonly RiskRow[] {
+function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanViewInput): readonly RiskRow[] {
   if (!plan.steps.some((step) => isDisruption(step, observation) || step.kind === checkGates.kind)) return [];
   const isSkipped = skippedGates(confirmed);
   return (cluster.gates ?? []).flatMap((gate) =>

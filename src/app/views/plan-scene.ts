@@ -6,7 +6,7 @@ import type { Plan } from '../../lifecycle/core/index.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 
-export interface PlanScene {
+export interface PlanViewInput {
   readonly plan: Plan;
   readonly cluster: Cluster;
   /** The observation that the plan is based on. */
@@ -25,7 +25,7 @@ export interface PlanScene {
   readonly warnings?: number;
 }
 
-export function namesIn({ cluster }: Pick<PlanScene, 'cluster'>, nodes: readonly string[]): string {
+export function namesIn({ cluster }: Pick<PlanViewInput, 'cluster'>, nodes: readonly string[]): string {
   const names = [...new Set(nodes)];
   const listed = new Set(cluster.nodes.map(({ name }) => name));
   return nodeNames(names, names.every((name) => listed.has(name)) ? listed.size : undefined);
@@ -33,7 +33,7 @@ export function namesIn({ cluster }: Pick<PlanScene, 'cluster'>, nodes: readonly
 
 /** Deduplicates the texts, and replaces `NODES` with the names of the nodes that share each text. */
 export function withNodes(
-  scene: PlanScene,
+  scene: PlanViewInput,
   texts: readonly { readonly text: string; readonly node?: string | undefined }[],
 ): readonly string[] {
   return [...groupBy(texts, ({ text }) => text)].map(([text, alike]) =>

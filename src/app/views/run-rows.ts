@@ -32,7 +32,7 @@ export function boardRows(progress: Progress, now: number): readonly BoardRow[] 
 }
 
 /** Merges rows that differ only in the node name, keeping the longest elapsed time. */
-export function alike(rows: readonly BoardRow[]): readonly BoardRow[] {
+export function mergeSimilarRows(rows: readonly BoardRow[]): readonly BoardRow[] {
   const general = ({ names: [name = ''], text }: BoardRow): string =>
     text
       .split(' ')

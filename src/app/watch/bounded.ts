@@ -30,7 +30,7 @@ export async function bounded<T>(
 }
 
 /** An interruptible sleep. If `ring` is called while nobody waits, the next wait returns at once. */
-export class Bell {
+export class InterruptibleSleep {
   #isRung = false;
   #end: (() => void) | undefined;
 

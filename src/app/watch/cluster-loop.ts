@@ -7,12 +7,12 @@ import type { Host } from '../environment/host.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 import { RunFinder } from './active-run.ts';
-import { Bell, bounded } from './bounded.ts';
+import { InterruptibleSleep, bounded } from './bounded.ts';
 import type { GoodFile, WatchedFile } from './files.ts';
 import type { Actor, Ownership } from './seams.ts';
 import { WatchSession, type Opened } from './session.ts';
 import { digestOfSpec } from './spec-digest.ts';
-import { troubleOf, type ClusterState, type Sight, type Trouble, type WatchEvent } from './state.ts';
+import { troubleOf, type ClusterState, type PollResult, type Trouble, type WatchEvent } from './state.ts';
 
 export interface LoopParts {
   readonly surroundings: Surroundings;
@@ -36,7 +36,7 @@ interface Acting {
 
 export class ClusterLoop {
   readonly #parts: LoopParts;
-  readonly #bell = new Bell();
+  readonly #bell = new InterruptibleSleep();
   readonly #life = new AbortController();
   readonly #runs: RunFinder;
   readonly #acting = new Map<Actor, Acting>();
@@ -204,7 +204,7 @@ export class ClusterLoop {
     return live;
   }
 
-  #act(sight: Sight, look: number, signal: AbortSignal): void {
+  #act(sight: PollResult, look: number, signal: AbortSignal): void {
     const { actors, surroundings } = this.#parts;
     const session = this.#session;
     // Skip if the files changed during the poll. Another poll follows immediately.

@@ -2,7 +2,7 @@
 import type { Manifest } from '../../kubernetes/port.ts';
 import { STORE_RIGHTS } from '../../store/kubernetes/rights.ts';
 
-export interface DeploymentWish {
+export interface DeploymentOptions {
   readonly namespace: string;
   readonly image: string;
   readonly replicas: number;
@@ -37,7 +37,7 @@ function storeNamespaceOf(namespace: string): string {
   return `${namespace}-store`;
 }
 
-export function deploymentObjects(wish: DeploymentWish): readonly Manifest[] {
+export function deploymentObjects(wish: DeploymentOptions): readonly Manifest[] {
   const { namespace, replicas } = wish;
   const metadata = { name: NAME, namespace, labels };
   const selector = { matchLabels: labels };
@@ -51,7 +51,7 @@ export function deploymentObjects(wish: DeploymentWish): readonly Manifest[] {
       },
     })),
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-    ...rights(namespace),
+    ...rbacObjects(namespace),
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -80,7 +80,7 @@ export function deploymentObjects(wish: DeploymentWish): readonly Manifest[] {
   ];
 }
 
-function rights(namespace: string): readonly Manifest[] {
+function rbacObjects(namespace: string): readonly Manifest[] {
   const apiGroup = 'rbac.authorization.k8s.io';
   const head = { apiVersion: `${apiGroup}/v1` };
   const metadata = { name: NAME, namespace: storeNamespaceOf(namespace), labels };
@@ -96,7 +96,7 @@ function rights(namespace: string): readonly Manifest[] {
   ];
 }
 
-function podOf(wish: DeploymentWish): object {
+function podOf(wish: DeploymentOptions): object {
   const { mountsFiles, mountsSshKey, volume } = wish;
   // The files are owned by root and the pod's group. ssh accepts a group-readable key if another user owns it.
   const secret = (secretName: string): object => ({ secret: { secretName, defaultMode: 0o440 } });
@@ -137,7 +137,7 @@ function podOf(wish: DeploymentWish): object {
   };
 }
 
-function containerOf(wish: DeploymentWish): object {
+function containerOf(wish: DeploymentOptions): object {
   const { namespace, image, words, mountsFiles, mountsSshKey, hasTls, volume } = wish;
   const env = {
     HOME,

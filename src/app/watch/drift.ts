@@ -9,7 +9,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { digestOfSpec } from './spec-digest.ts';
-import type { ClusterState, Sight } from './state.ts';
+import type { ClusterState, PollResult } from './state.ts';
 
 /** The name of the actor behind `--apply`. */
 export const APPLIER = 'apply';
@@ -21,7 +21,7 @@ export function driftOf(plan: Plan): ReadonlySet<string | undefined> {
 }
 
 /** Describes the settings and versions that differ. Other drift is described by the step that would fix it. */
-export function driftText({ plan, observation }: Sight, node: string | undefined): string {
+export function driftText({ plan, observation }: PollResult, node: string | undefined): string {
   const observed = nodeIn(observation, node ?? '');
   const inConfig = (observed && valueOf(observed.facts.config))?.differences ?? [];
   const steps = plan.steps.filter((step) => step.node === node && step.impact !== 'none');

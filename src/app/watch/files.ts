@@ -58,7 +58,7 @@ export class FileFollower {
       one.good === undefined && all.some((other) => other !== one && other.stamps.has(resolve(cwd, one.file)));
     const kept = all.filter((one) => !isBase(one));
     const holders = [...kept.filter(({ file, name }) => this.#known.get(file)?.name === name), ...kept];
-    const unique = kept.map((one) => unlessTaken(one, holders.find(({ name }) => name === one.name) ?? one));
+    const unique = kept.map((one) => rejectDuplicateName(one, holders.find(({ name }) => name === one.name) ?? one));
     this.#known = new Map([...all, ...unique].map((one) => [one.file, one]));
     return unique;
   }
@@ -104,7 +104,7 @@ export class FileFollower {
 }
 
 /** Marks a duplicate cluster name as an error. The first file keeps the name, which keys locks, journals and metrics. */
-function unlessTaken(one: Known, holder: Known): Known {
+function rejectDuplicateName(one: Known, holder: Known): Known {
   if (holder === one) return one;
   const error: Trouble = {
     code: 'invalid-input',

@@ -2,7 +2,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { driftOf, driftText, isRollingOut } from './drift.ts';
-import { troubleText, type ClusterState, type Problem, type Sight, type Trouble } from './state.ts';
+import { troubleText, type ClusterState, type Problem, type PollResult, type Trouble } from './state.ts';
 import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
@@ -36,8 +36,8 @@ const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready'
 export function problemsOf(state: ClusterState): readonly Problem[] {
   const { file, fileError, error, sight, reports } = state;
   const own: Found[] = [];
-  if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...wordsOf(fileError) });
-  if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...wordsOf(error) });
+  if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...summaryAndFix(fileError) });
+  if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...summaryAndFix(error) });
   const seen = sight === undefined ? [] : problemsIn(sight, shellWord(file), isRollingOut(state));
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
@@ -77,22 +77,22 @@ export function canJudge(
   return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
 }
 
-export function isUnreachable({ observation }: Sight): boolean {
+export function isUnreachable({ observation }: PollResult): boolean {
   return observation.nodes.every(({ reached }) => reached.kind === 'unreachable');
 }
 
-export function isPlannedAway({ run }: Sight, node: string): boolean {
+export function isPlannedOutage({ run }: PollResult, node: string): boolean {
   return run !== undefined && (run.nodes === 'any' || run.nodes.includes(node));
 }
 
-function wordsOf(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
+function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
   return { summary: troubleText(trouble), fix: trouble.hint };
 }
 
-function problemsIn(sight: Sight, file: string, hasRollout: boolean): readonly Found[] {
+function problemsIn(sight: PollResult, file: string, hasRollout: boolean): readonly Found[] {
   const { spec, observation } = sight;
   const fix = `ichor doctor --file ${file}`;
-  const isPlanned = observation.nodes.every(({ node }) => isPlannedAway(sight, node));
+  const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(sight, node));
   const ofMachines: readonly Found[] = isUnreachable(sight)
     ? [
         {
@@ -105,13 +105,13 @@ function problemsIn(sight: Sight, file: string, hasRollout: boolean): readonly F
         },
       ]
     : [
-        ...observation.nodes.flatMap((seen) => ofNode(sight, seen, fix)),
-        ...ofChecks(sight, fix),
-        ...ofDrift(sight, file, hasRollout),
+        ...observation.nodes.flatMap((seen) => nodeProblems(sight, seen, fix)),
+        ...checkProblems(sight, fix),
+        ...driftProblems(sight, file, hasRollout),
       ];
   const visible = ofMachines.filter((problem) => !isHiddenByBundle(sight, problem));
   const covered = new Set(visible.map(({ cause }) => cause));
-  return [...visible, ...listedCauses(sight.causes).flatMap((cause) => ofCause(sight, cause, { file, covered }))];
+  return [...visible, ...listedCauses(sight.causes).flatMap((cause) => causeProblems(sight, cause, { file, covered }))];
 }
 
 /** Finds the error-level cause that matches `isFault`, directly or through a consequence. */
@@ -132,8 +132,8 @@ const ALERTS: Readonly<Record<string, Found['name']>> = {
 };
 
 /** `covered` holds the rules that node and check alerts already report as their cause. */
-function ofCause(
-  sight: Sight,
+function causeProblems(
+  sight: PollResult,
   { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
   { file, covered }: { readonly file: string; readonly covered: ReadonlySet<string | undefined> },
 ): readonly Found[] {
@@ -157,7 +157,7 @@ function ofCause(
 }
 
 /** True if an outdated bundle makes it impossible to tell whether the cluster has this problem. */
-function isHiddenByBundle({ observation }: Sight, { name, node = '' }: Pick<Problem, 'name' | 'node'>): boolean {
+function isHiddenByBundle({ observation }: PollResult, { name, node = '' }: Pick<Problem, 'name' | 'node'>): boolean {
   const { bundle } = observation;
   if (name === 'NodeDown')
     return isOutdated(bundle, 'talos-ca') && nodeIn(observation, node)?.reached.kind === 'foreign';
@@ -165,9 +165,15 @@ function isHiddenByBundle({ observation }: Sight, { name, node = '' }: Pick<Prob
   return name === 'Drift' && outdatedSecrets(bundle).length > 0;
 }
 
-function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
+function nodeProblems(sight: PollResult, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
   const cause = causeOf(sight.causes, ({ nodes }) => nodes.includes(node));
-  const about = { node, cause: cause?.rule, severity: 'critical', fix, isPlanned: isPlannedAway(sight, node) } as const;
+  const about = {
+    node,
+    cause: cause?.rule,
+    severity: 'critical',
+    fix,
+    isPlanned: isPlannedOutage(sight, node),
+  } as const;
   if (reached.kind !== 'secure') {
     const line = cause?.nodes.join() === node ? cause : undefined;
     const why = reached.kind === 'maintenance' ? 'it is in maintenance mode' : reached.why;
@@ -181,7 +187,7 @@ function ofNode(sight: Sight, { node, reached, facts }: NodeObservation, fix: st
   return [{ ...about, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 
-function ofChecks({ conditions, causes, run }: Sight, fix: string): readonly Found[] {
+function checkProblems({ conditions, causes, run }: PollResult, fix: string): readonly Found[] {
   const isDisrupted = run !== undefined && run.nodes.length > 0;
   return conditions
     .filter(({ name, state }) => state === 'failed' && !CHECKS_OF_NODES.has(name))
@@ -196,7 +202,7 @@ function ofChecks({ conditions, causes, run }: Sight, fix: string): readonly Fou
     }));
 }
 
-function ofDrift(sight: Sight, file: string, hasRollout: boolean): readonly Found[] {
+function driftProblems(sight: PollResult, file: string, hasRollout: boolean): readonly Found[] {
   const { spec, plan, observation, run } = sight;
   const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
   return [...driftOf(plan)]

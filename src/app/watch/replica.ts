@@ -1,5 +1,5 @@
 /** Runs a watch as one of several replicas that divide clusters through a shared store. */
-import type { Division, DivisionNeeds, Store } from '../../store/port.ts';
+import type { Division, DivisionOptions, Store } from '../../store/port.ts';
 import type { Ownership } from './seams.ts';
 import type { Watch } from './watch.ts';
 
@@ -11,7 +11,7 @@ export interface Replica {
   run(watch: Pick<Watch, 'run' | 'states' | 'isActing'>): Promise<void>;
 }
 
-export function createReplica(store: Store, tell: DivisionNeeds['onProblem']): Replica {
+export function createReplica(store: Store, tell: DivisionOptions['onProblem']): Replica {
   if (store.divide === undefined)
     return { ownership: undefined, isStoreAway: () => false, run: (watch) => watch.run() };
   let division: Division | undefined;

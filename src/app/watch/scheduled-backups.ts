@@ -4,11 +4,11 @@ import { monotonic, withDeadline } from '../../base/system.ts';
 import { goodBackups, type ListedBackup } from '../../backup/names.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { openPlace, placeName } from '../backups/backup-places.ts';
+import { openPlace, defaultBackupLocation } from '../backups/backup-places.ts';
 import { pruneBackups } from '../backups/prune-backups.ts';
 import { takeBackup } from '../backups/take-backup.ts';
 import { isUnreachable } from './problems.ts';
-import type { Actor, Turn } from './seams.ts';
+import type { Actor, ActorContext } from './seams.ts';
 import { troubleOf, type Problem } from './state.ts';
 
 const HOUR_MS = 3_600_000;
@@ -76,14 +76,18 @@ export function scheduledBackups(): Actor {
   };
 }
 
-async function takeAndPrune({ sight: { spec: cluster }, host, surroundings }: Turn): Promise<Problem | undefined> {
+async function takeAndPrune({
+  sight: { spec: cluster },
+  host,
+  surroundings,
+}: ActorContext): Promise<Problem | undefined> {
   let failure = { name: 'BackupFailed', text: 'The scheduled backup failed' };
   try {
     const { location } = await takeBackup(host, { cluster, surroundings }, {});
     host.say(`Took the backup ${location}.`);
     if (cluster.backup?.retention === undefined) return undefined;
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
-    const place = await openPlace(host, placeName(cluster, surroundings), cluster);
+    const place = await openPlace(host, defaultBackupLocation(cluster, surroundings), cluster);
     const [now, verified] = [surroundings.clock.now(), basename(location)];
     const all = await pruneBackups(host, cluster, { place, isDryRun: false, now, verified });
     for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);

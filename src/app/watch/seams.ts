@@ -1,7 +1,7 @@
 /** A watch's extension points: the file source, cluster ownership, and the actors that run after each poll. */
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
-import type { ClusterState, Problem, Sight, Trouble } from './state.ts';
+import type { ClusterState, Problem, PollResult, Trouble } from './state.ts';
 
 export interface FileSource {
   /** Called before each round. If it rejects, the previous files stay in use. */
@@ -39,12 +39,12 @@ export interface Ownership {
 export interface Actor {
   readonly name: string;
   /** Resolves with true if it changed something, which triggers an immediate poll. A rejection is logged. */
-  act(turn: Turn): Promise<boolean>;
+  act(turn: ActorContext): Promise<boolean>;
 }
 
-export interface Turn {
+export interface ActorContext {
   readonly state: ClusterState;
-  readonly sight: Sight;
+  readonly sight: PollResult;
   /** `cwd` is the folder that `sight.spec` was loaded from. `signal` aborts when the watch stops, or the cluster is removed or changes owner. */
   readonly host: Host;
   readonly surroundings: Surroundings;

@@ -9,7 +9,7 @@ import { identify } from '../../observe/inventory/inventory.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { localFolder, openPlace, placeName } from '../backups/backup-places.ts';
+import { localFolder, openPlace, defaultBackupLocation } from '../backups/backup-places.ts';
 import { bundleExpiries, clientExpiries, expiriesOfNode } from '../credentials/certificates.ts';
 import type { Host } from '../environment/host.ts';
 import { openLifecycle } from '../runs/session.ts';
@@ -17,7 +17,7 @@ import type { Surroundings } from '../environment/surroundings.ts';
 import { createRedactors } from '../views/redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { bounded } from './bounded.ts';
-import type { Sight } from './state.ts';
+import type { PollResult } from './state.ts';
 import type { Expiry } from '../../health/expiry.ts';
 
 /** The context for querying a cluster outside a poll. The bundle is secret. */
@@ -32,7 +32,7 @@ export interface Opened {
 const RENEW_MS = 12 * 3_600_000;
 /** Interval for rereading certificates. The shortest-lived one lasts a day, and counts as expiring in its last 2.4 hours. */
 const CERTIFICATES_MS = 15 * 60_000;
-const LIST_PATIENCE_MS = 20_000;
+const LIST_TIMEOUT_MS = 20_000;
 const PARALLEL = 32;
 
 export class WatchSession {
@@ -64,7 +64,7 @@ export class WatchSession {
     return this.#live.lifecycle;
   }
 
-  async look(signal: AbortSignal): Promise<Sight> {
+  async look(signal: AbortSignal): Promise<PollResult> {
     const { cluster, surroundings } = this.#opened;
     const [startedAt, timerStart] = [surroundings.clock.now(), monotonic(surroundings.clock)];
     const lifecycle = await this.open();
@@ -91,8 +91,8 @@ export class WatchSession {
 
   async #backups(outer: AbortSignal): Promise<Fact<readonly ListedBackup[]>> {
     const { host, cluster, surroundings } = this.#opened;
-    const names = [...new Set([placeName(cluster, surroundings), localFolder(cluster, surroundings)])];
-    const bound = { clock: surroundings.clock, ms: LIST_PATIENCE_MS, signal: outer, what: 'listing the backups' };
+    const names = [...new Set([defaultBackupLocation(cluster, surroundings), localFolder(cluster, surroundings)])];
+    const bound = { clock: surroundings.clock, ms: LIST_TIMEOUT_MS, signal: outer, what: 'listing the backups' };
     try {
       return await bounded(bound, async () => {
         this.#places ??= await Promise.all(names.map((name) => openPlace(host, name, cluster)));

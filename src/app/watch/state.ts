@@ -24,7 +24,7 @@ export interface ClusterState {
   /** False while another replica watches the cluster. */
   readonly isMine: boolean;
   /** The result of the last successful poll. */
-  readonly sight?: Sight | undefined;
+  readonly sight?: PollResult | undefined;
   /** The error of the latest poll. Unreachable machines are reported in `sight`, not here. */
   readonly error?: Trouble | undefined;
   /** The time when the latest poll succeeded or failed, in epoch milliseconds. */
@@ -53,7 +53,7 @@ export interface ApplyStatus {
   readonly wasApplied: boolean;
 }
 
-export interface Sight {
+export interface PollResult {
   readonly startedAt: number;
   readonly tookMs: number;
   /** The file that the machines were compared with. */

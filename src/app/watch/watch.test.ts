@@ -2,16 +2,16 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { simulatedFleet } from '../../../test/support/simulated-fleet.ts';
-import type { Turn } from './seams.ts';
+import type { ActorContext } from './seams.ts';
 import { localFiles, Watch } from './watch.ts';
 
 test('a cluster is looked at and acted on only while it is ours, and looks go on during an act', async () => {
   const fleet = await simulatedFleet({ home: 1 });
   onTestFinished(() => fleet.close());
-  const [stop, turns] = [new AbortController(), [] as Turn[]];
+  const [stop, turns] = [new AbortController(), [] as ActorContext[]];
   const host = { ...silentContext(join(fleet.folder, 'clusters')).context, signal: stop.signal };
   let claim: AbortController | undefined;
-  const act = (turn: Turn): Promise<boolean> =>
+  const act = (turn: ActorContext): Promise<boolean> =>
     new Promise((resolve) => {
       turns.push(turn);
       turn.host.signal.addEventListener('abort', () => resolve(false));

@@ -4,7 +4,7 @@ import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
-import { Bell, bounded } from './bounded.ts';
+import { InterruptibleSleep, bounded } from './bounded.ts';
 import { ClusterLoop, type LoopParts } from './cluster-loop.ts';
 import { FileFollower, type WatchedFile } from './files.ts';
 import type { Actor, FileSource, Ownership } from './seams.ts';
@@ -35,7 +35,7 @@ const DEADLINE_MS = 5 * 60_000;
 export class Watch {
   readonly #parts: LoopParts & { readonly host: Host; readonly source: FileSource };
   readonly #files = new FileFollower();
-  readonly #bell = new Bell();
+  readonly #bell = new InterruptibleSleep();
   readonly #listeners = new Set<(event: WatchEvent) => void>();
   readonly #loops = new Map<string, ClusterLoop>();
   readonly #running = new Map<ClusterLoop, Promise<void>>();

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { isFileTrouble, whyFile } from '../../base/file-trouble.ts';
+import { isFileError, describeFileError } from '../../base/file-trouble.ts';
 import { writeStreamed } from '../../store/streamed-file.ts';
 import type { BackupPlace, StoredFile } from './port.ts';
 
@@ -11,12 +11,12 @@ import type { BackupPlace, StoredFile } from './port.ts';
 export function createFolderPlace(folder: string, named: string = folder): BackupPlace {
   const locate = (name = ''): string => join(named, name);
   const fail = (name: string, reason: unknown): never => {
-    if (!isFileTrouble(reason)) throw reason;
+    if (!isFileError(reason)) throw reason;
     const code = reason.code === 'ENOENT' ? 'not-found' : 'invalid-input';
-    throw new IchorError(code, `${locate(name)}: ${whyFile(reason)}`, { cause: reason });
+    throw new IchorError(code, `${locate(name)}: ${describeFileError(reason)}`, { cause: reason });
   };
   const unlessMissing = (name: string, reason: unknown): undefined =>
-    isFileTrouble(reason) && reason.code === 'ENOENT' ? undefined : fail(name, reason);
+    isFileError(reason) && reason.code === 'ENOENT' ? undefined : fail(name, reason);
   const find = async (name: string): Promise<StoredFile | undefined> => {
     const found = await stat(join(folder, name)).catch((reason: unknown) => unlessMissing(name, reason));
     return found?.isFile() === true

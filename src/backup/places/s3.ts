@@ -32,7 +32,7 @@ const LONGEST_PAUSE_MS = 60_000;
 export function createS3Place(access: S3Access): BackupPlace {
   const folder = access.prefix === '' ? '' : `${access.prefix}/`;
   const locate = (name = ''): string => `s3://${access.bucket}/${folder}${name}`.replace(/\/$/, '');
-  const client = clientOf(access, access.signal);
+  const client = createClient(access, access.signal);
   const ask = <T>(name: string, call: () => Promise<T>): Promise<T> =>
     retried(call, access.signal).catch((reason: unknown) => Promise.reject(translate(reason, locate(name), access)));
   const list = async (start: string): Promise<readonly StoredFile[]> => {
@@ -76,7 +76,7 @@ export function createS3Place(access: S3Access): BackupPlace {
         );
       } catch (reason) {
         // Abort even after Ctrl-C: the store keeps the hidden parts until the upload is aborted.
-        await clientOf(access, timeoutSignal(10_000))
+        await createClient(access, timeoutSignal(10_000))
           .abortMultipartUpload(key, upload)
           .catch(() => undefined);
         throw reason;
@@ -96,7 +96,7 @@ function requireCompleted(result: unknown, location: string): void {
   });
 }
 
-function clientOf(access: S3Access, signal: AbortSignal): S3mini {
+function createClient(access: S3Access, signal: AbortSignal): S3mini {
   const { endpoint, bucket, region, accessKeyId, secretAccessKey } = access;
   return new S3mini({
     endpoint: `${endpoint.replace(/\/+$/, '')}/${bucket}`,
@@ -105,7 +105,7 @@ function clientOf(access: S3Access, signal: AbortSignal): S3mini {
     secretAccessKey,
     // A redirect would take the signed request to a host that the user has not named.
     fetch: (url, init) =>
-      fetchPatiently(access, url instanceof Request ? url.url : url.toString(), {
+      fetchWithBackoff(access, url instanceof Request ? url.url : url.toString(), {
         ...init,
         signal,
         redirect: 'manual',
@@ -119,7 +119,7 @@ function checksumHeader(part: Uint8Array): Record<string, string> {
 }
 
 /** Repeats a throttled request after a pause. Its signature stays valid for 15 minutes, which is longer than all pauses. */
-async function fetchPatiently(
+async function fetchWithBackoff(
   { fetch, clock = wallClock }: S3Access,
   url: string,
   init: RequestInit & { readonly signal: AbortSignal },

@@ -147,7 +147,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
 }
 
 /** Extensions that widen the node's attack surface. */
-const OPEN_DOORS: readonly { readonly name: string; readonly message: string; readonly hint: string }[] = [
+const EXPOSING_EXTENSIONS: readonly { readonly name: string; readonly message: string; readonly hint: string }[] = [
   {
     name: 'thunderbolt',
     message: 'every device that is plugged in is authorised without asking',
@@ -180,7 +180,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
       source: 'https://github.com/siderolabs/talos/issues/12667',
     });
   }
-  for (const { name, message, hint } of OPEN_DOORS)
+  for (const { name, message, hint } of EXPOSING_EXTENSIONS)
     if (names.has(name)) findings.push({ ...byRule('extension-opens'), message: `${name}: ${message}`, hint });
   if (names.has('mdadm') && isAtLeastMinor(talos, '1.14')) {
     findings.push({

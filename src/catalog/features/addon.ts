@@ -75,7 +75,7 @@ export interface FeatureRemoval {
 }
 
 /** The `install` options from the cluster file. */
-export interface InstallWants {
+export interface AddonInstallOptions {
   readonly version?: string;
   /** Overrides the catalogue's chart or manifests. */
   readonly chart?: string;
@@ -86,7 +86,7 @@ export interface InstallWants {
 }
 
 /** Returns undefined if Ichor is not asked to install the add-on. */
-export function installWants({ install }: FeatureOptions): InstallWants | undefined {
+export function addonInstallOptions({ install }: FeatureOptions): AddonInstallOptions | undefined {
   if (install === true) return {};
   if (!isRecord(install)) return undefined;
   const { values } = install;
@@ -101,13 +101,13 @@ export function installWants({ install }: FeatureOptions): InstallWants | undefi
 }
 
 /** Persistence test for a volume at /data: the second pod reads the file that the first wrote. */
-export const KEEPS_A_FILE: readonly string[] = [
+export const PERSISTENCE_TEST: readonly string[] = [
   'echo kept > /data/ichor && sync',
   'grep -q kept /data/ichor || { echo "the file of the pod before is gone"; exit 1; }',
 ];
 
 /** Keeps a workload on the feature's nodes. It tolerates every taint, because nodes with special hardware often have one. */
-export function onNodesOf(uses: readonly FeatureUse[]): FeatureDocument {
+export function featurePlacement(uses: readonly FeatureUse[]): FeatureDocument {
   const values = uses.map(({ node }) => node.name);
   const term = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values }] };
   return {

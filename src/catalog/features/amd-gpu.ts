@@ -1,6 +1,6 @@
 /** AMD's GPUs: the driver in the image, and in the cluster the device plugin alone or ROCm's operator. */
 import { byRule } from '../../reference/rules/rules.ts';
-import { installWants, onNodesOf, type FeatureAddon, type FeatureChart } from './addon.ts';
+import { addonInstallOptions, featurePlacement, type FeatureAddon, type FeatureChart } from './addon.ts';
 import { nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
 import { checksOfHardware, GUIDES } from './gpus.ts';
@@ -105,7 +105,7 @@ function amdAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
     const objects = plain.length === 0 ? [] : [devicePlugin(plain, PINNED_PLUGIN)];
     return { chart: OPERATOR, version: 'v1.5.1', namespace: 'kube-amd-gpu', isPrivileged: true, objects, proof };
   }
-  const { version } = installWants(uses[0].options) ?? {};
+  const { version } = addonInstallOptions(uses[0].options) ?? {};
   const image = version === undefined ? PINNED_PLUGIN : `${PLUGIN_IMAGE}:${version}`;
   return { version: AMD_PLUGIN.version, namespace: 'kube-system', objects: [devicePlugin(uses, image)], proof };
 }
@@ -120,7 +120,12 @@ function devicePlugin(uses: readonly FeatureUse[], image: string): FeatureDocume
     volumeMounts: Object.entries(folders).map(([name, mountPath]) => ({ name, mountPath })),
   };
   const volumes = Object.entries(folders).map(([name, path]) => ({ name, hostPath: { path } }));
-  const spec = { ...onNodesOf(uses), priorityClassName: 'system-node-critical', containers: [container], volumes };
+  const spec = {
+    ...featurePlacement(uses),
+    priorityClassName: 'system-node-critical',
+    containers: [container],
+    volumes,
+  };
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',

@@ -2,7 +2,7 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { installWants, type FeatureAddon } from './addon.ts';
+import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
 import type {
   BackupWants,
@@ -70,7 +70,7 @@ function apiAccess(use: FeatureUse): FeatureDocument {
 
 function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
   const schedule = textOption(options, 'schedule');
-  if (installWants(options) === undefined) {
+  if (addonInstallOptions(options) === undefined) {
     const message = '`schedule` has no effect without `install: true`';
     return schedule === undefined ? [] : [{ ...byRule('no-effect'), message, option: 'schedule' }];
   }
@@ -82,7 +82,7 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
       message: 'talos-backup needs a bucket and a prefix to write to',
       hint: 'Write `backup: { to: s3://BUCKET/PREFIX }`.',
     },
-    recipientOf(backup, installWants(options)?.version) === undefined && {
+    recipientOf(backup, addonInstallOptions(options)?.version) === undefined && {
       ...error,
       message: 'talos-backup needs an age recipient to encrypt for',
       hint: 'Write `backup: { recipients: [age1…] }`. It takes the first X25519 key, and no post-quantum or plugin key.',
@@ -97,7 +97,7 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
 }
 
 function lintStore({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
-  const [install, endpoint] = [installWants(options), backup?.s3.endpoint];
+  const [install, endpoint] = [addonInstallOptions(options), backup?.s3.endpoint];
   if (install === undefined || endpoint === undefined) return [];
   const { hostname } = new URL(endpoint);
   const warning = { ...byRule('backup-job-store'), option: 'install' } as const;
@@ -124,7 +124,7 @@ function recipientOf(backup: BackupWants | undefined, version = LAST_RELEASE): s
 
 function addonOf(use: FeatureUse): FeatureAddon {
   const namespace = namespaceOf(use);
-  const version = installWants(use.options)?.version ?? LAST_RELEASE;
+  const version = addonInstallOptions(use.options)?.version ?? LAST_RELEASE;
   const {
     ca,
     accessKeyId = { env: 'AWS_ACCESS_KEY_ID' },

@@ -4,7 +4,7 @@
  */
 import { byRule } from '../../reference/rules/rules.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { installWants, type FeatureAddon } from './addon.ts';
+import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import type {
   FeatureDefinition,
   FeatureDocument,
@@ -13,7 +13,7 @@ import type {
   FeatureUse,
   GateCondition,
 } from './feature.ts';
-import { placeLabels, placeSelector, runtimeClass } from './in-cluster.ts';
+import { featureNodeLabels, featureNodeSelector, runtimeClass } from './in-cluster.ts';
 import { textOption } from './options.ts';
 import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
@@ -38,7 +38,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
       : [runtimeClass({ feature: NAME, name: 'kata-fc', handler: 'kata-fc', overhead }, use)];
   },
   config: (use) => {
-    const documents = [...placeLabels(NAME, use), ...mainConfig(use)];
+    const documents = [...featureNodeLabels(NAME, use), ...mainConfig(use)];
     const snapshotter = snapshotterOf(use);
     return snapshotter === undefined ? { documents } : { documents, containerd: containerdTables(use, snapshotter) };
   },
@@ -50,7 +50,8 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
     if (gate === undefined) return [KVM];
     return [KVM, { kind: 'gate', gate }, { kind: 'runtime-class', handler: 'kata-fc' }, OTHER_KERNEL];
   },
-  files: (uses) => (uses[0] !== undefined && snapshotterOf(uses[0]) === 'blockfile' ? [scratchMaker(uses[0])] : []),
+  files: (uses) =>
+    uses[0] !== undefined && snapshotterOf(uses[0]) === 'blockfile' ? [scratchFileDaemonSet(uses[0])] : [],
   addon: firecrackerAddon,
   notDone: [
     'Firecracker itself: no official extension has it, and the stock handlers are Cloud Hypervisor and, from Talos 1.14 on, QEMU. It takes an installer of your own (`image: {installer: …}`) with an extension that has /usr/local/bin/firecracker; below /var it does not start on Talos 1.14, which mounts that noexec',
@@ -74,12 +75,12 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
 
 /** Defaults to blockfile if a scratch file is expected: `after` names a volume for it, or `install` creates it. */
 function snapshotterOf(use: FeatureUse): string | undefined {
-  const hasScratch = volumeOf(use) !== undefined || installWants(use.options) !== undefined;
+  const hasScratch = volumeOf(use) !== undefined || addonInstallOptions(use.options) !== undefined;
   return textOption(use.options, 'snapshotter') ?? (hasScratch ? 'blockfile' : undefined);
 }
 
 function firecrackerAddon([use]: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
-  const objects = snapshotterOf(use) === 'blockfile' ? [scratchMaker(use).document] : [];
+  const objects = snapshotterOf(use) === 'blockfile' ? [scratchFileDaemonSet(use).document] : [];
   return { namespace: 'kube-system', objects, proof: ownKernelProof('kata-fc') };
 }
 
@@ -99,7 +100,7 @@ const DISABLED = [
  */
 function mainConfig(use: FeatureUse): readonly FeatureDocument[] {
   const { node, options } = use;
-  const isOurs = installWants(options) !== undefined && snapshotterOf(use) === 'blockfile';
+  const isOurs = addonInstallOptions(options) !== undefined && snapshotterOf(use) === 'blockfile';
   if (!isOurs || node.isPatched(MAIN_CONFIG) || isAtLeastMinor(node.talos, '1.15')) return [];
   const content = [
     'version = 3',
@@ -167,7 +168,7 @@ function gateOf(use: FeatureUse): FeatureGate | undefined {
           {
             path: `${blockfileRoot(use)}/scratch`,
             todo:
-              installWants(use.options) === undefined
+              addonInstallOptions(use.options) === undefined
                 ? `\`ichor export feature ${NAME}\` writes the pod that makes it`
                 : '`ichor apply` makes it',
           },
@@ -210,7 +211,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
 }
 
 /** The scratch file appears atomically, by a rename. The long-running container does not mount the volume, so that Talos can unmount it. */
-function scratchMaker(use: FeatureUse): ReturnType<NonNullable<FeatureDefinition['files']>>[number] {
+function scratchFileDaemonSet(use: FeatureUse): ReturnType<NonNullable<FeatureDefinition['files']>>[number] {
   const labels = { 'app.kubernetes.io/name': 'blockfile-scratch' };
   const root = blockfileRoot(use);
   const folder = root.slice(0, root.lastIndexOf('/'));
@@ -243,7 +244,7 @@ function scratchMaker(use: FeatureUse): ReturnType<NonNullable<FeatureDefinition
         template: {
           metadata: { labels },
           spec: {
-            ...placeSelector(NAME, use),
+            ...featureNodeSelector(NAME, use),
             tolerations: [{ operator: 'Exists' }],
             initContainers: [maker],
             containers: [{ name: 'hold', image: 'registry.k8s.io/pause:3.10' }],

@@ -6,7 +6,7 @@ import { isAtLeastMinor } from '../version.ts';
 import type { FeatureAddon } from './addon.ts';
 import { nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureUse } from './feature.ts';
-import { placeLabels, runtimeClass } from './in-cluster.ts';
+import { featureNodeLabels, runtimeClass } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 export const GUIDES = 'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/hardware-and-drivers';
@@ -40,7 +40,7 @@ export const NVIDIA: FeatureDefinition = {
     };
   },
   config: (use) => ({
-    documents: hasOperator(use) ? [] : [...placeLabels('nvidia', use), nodeLabels(use.node, GPU_PRESENT)],
+    documents: hasOperator(use) ? [] : [...featureNodeLabels('nvidia', use), nodeLabels(use.node, GPU_PRESENT)],
     ...(use.options['default'] === true
       ? {
           containerd: {

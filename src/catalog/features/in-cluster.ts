@@ -21,17 +21,17 @@ export function runtimeClass(wants: RuntimeClassWants, use: FeatureUse): Feature
     metadata: { name },
     handler,
     ...(overhead === undefined ? {} : { overhead: { podFixed: overhead } }),
-    ...(isEverywhere(use) ? {} : { scheduling: placeSelector(feature, use) }),
+    ...(isEverywhere(use) ? {} : { scheduling: featureNodeSelector(feature, use) }),
   };
 }
 
 /** Labels a node as having the feature, unless all nodes have it. */
-export function placeLabels(feature: string, use: FeatureUse): readonly FeatureDocument[] {
+export function featureNodeLabels(feature: string, use: FeatureUse): readonly FeatureDocument[] {
   return isEverywhere(use) ? [] : [nodeLabels(use.node, { [labelOf(feature)]: 'true' })];
 }
 
 /** The node selector for pods that must run on the feature's nodes. */
-export function placeSelector(
+export function featureNodeSelector(
   feature: string,
   use: FeatureUse,
 ): { readonly nodeSelector?: Readonly<Record<string, string>> } {

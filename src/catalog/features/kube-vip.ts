@@ -2,7 +2,7 @@
  * kube-vip announces the control planes' VIP instead of Talos. Each pod uses its local API server, because the VIP is down until kube-vip
  * runs. As a result, a control plane whose API server fails loses the VIP.
  */
-import { installWants, type FeatureAddon } from './addon.ts';
+import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import { lanAddresses } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureUse } from './feature.ts';
 import { textOption } from './options.ts';
@@ -140,7 +140,7 @@ function daemonSet({ options, cluster: { vip = '' } }: FeatureUse): FeatureDocum
           containers: [
             {
               name: 'kube-vip',
-              image: `ghcr.io/kube-vip/kube-vip:v${installWants(options)?.version?.replace(/^v/, '') ?? VERSION}`,
+              image: `ghcr.io/kube-vip/kube-vip:v${addonInstallOptions(options)?.version?.replace(/^v/, '') ?? VERSION}`,
               // Disable metrics, which would be exposed to the whole network.
               args: ['manager', '--prometheusHTTPServer='],
               env: [

@@ -1,6 +1,6 @@
 /** The local-path-provisioner feature: stores pod volumes in a folder on a dedicated node volume. */
 import { byRule } from '../../reference/rules/rules.ts';
-import { installWants, KEEPS_A_FILE, type FeatureAddon } from './addon.ts';
+import { addonInstallOptions, PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
 import { textOption } from './options.ts';
 
@@ -26,7 +26,7 @@ export const LOCAL_PATH: FeatureDefinition = {
   lint: (use) => {
     const name = volumeOf(use);
     if (use.node.volumes.some((volume) => volume.name === name && ['user', 'existing'].includes(volume.kind)))
-      return idleNamespace(use);
+      return lintIgnoredNamespace(use);
     return [
       {
         ...byRule('local-path-volume'),
@@ -67,8 +67,8 @@ export const LOCAL_PATH: FeatureDefinition = {
   source: 'https://docs.siderolabs.com/kubernetes-guides/csi/local-storage',
 };
 
-function idleNamespace(use: FeatureUse): readonly FeatureRemark[] {
-  const wants = installWants(use.options);
+function lintIgnoredNamespace(use: FeatureUse): readonly FeatureRemark[] {
+  const wants = addonInstallOptions(use.options);
   if (wants === undefined || (wants.manifests ?? wants.chart) !== undefined) return [];
   if (namespaceOf(use) === 'local-path-storage') return [];
   const message = '`namespace` does not move what `install` installs: the published manifest names local-path-storage';
@@ -119,7 +119,7 @@ function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAd
       .map(({ document }) => document),
     proof: {
       what: 'a volume keeps a file when its pod is replaced',
-      scripts: KEEPS_A_FILE,
+      scripts: PERSISTENCE_TEST,
       storageClass: 'local-path',
     },
   };

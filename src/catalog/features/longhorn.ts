@@ -2,10 +2,10 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import { EARLY_IMAGE_CLEARING } from '../image-space.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { KEEPS_A_FILE, type FeatureAddon } from './addon.ts';
+import { PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
-import { placeLabels, placeSelector, servingNodes, tolerationsOf } from './in-cluster.ts';
+import { featureNodeLabels, featureNodeSelector, servingNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const PROVISIONER = 'driver.longhorn.io';
@@ -35,7 +35,7 @@ export const LONGHORN: FeatureDefinition = {
       ...longhornDocuments(use),
       ...defaultDisk(use),
       ...earlyImageClearing(use),
-      ...placeLabels('longhorn', use),
+      ...featureNodeLabels('longhorn', use),
     ],
   }),
   clearsImages: true,
@@ -113,7 +113,7 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
         nodes.length > 1
           ? 'a volume keeps a file when its pod moves to another node'
           : 'a volume keeps a file when its pod is replaced',
-      scripts: KEEPS_A_FILE,
+      scripts: PERSISTENCE_TEST,
       storageClass: 'longhorn',
       moves: [nodes],
     },
@@ -124,7 +124,7 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
 function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   const [first] = uses;
   if (first === undefined) return {};
-  const { nodeSelector } = placeSelector('longhorn', first);
+  const { nodeSelector } = featureNodeSelector('longhorn', first);
   const selector = Object.entries(nodeSelector ?? {}).map(([key, value]) => `${key}:${value}`);
   const isV2 = textOption(first.options, 'engine') === 'v2';
   const serving = servingNodes(uses);

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { isRecord } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { nearest } from '../nearest.ts';
-import { installWants } from './addon.ts';
+import { addonInstallOptions } from './addon.ts';
 import type { FeatureDefinition, FeatureOption, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
 
 /** Options that every feature accepts. */
@@ -43,7 +43,7 @@ function checkInstall(
   { name, addon, inCluster }: FeatureDefinition,
   options: FeatureOptions,
 ): readonly FeatureRemark[] {
-  if (installWants(options) === undefined || addon !== undefined) return [];
+  if (addonInstallOptions(options) === undefined || addon !== undefined) return [];
   return [
     {
       ...byRule('feature-install'),

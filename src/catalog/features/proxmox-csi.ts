@@ -1,6 +1,6 @@
 /** The Proxmox CSI feature: pod volumes are Proxmox VE disks that move between VMs. Each VM's details come from the cluster file. */
 import { byRule } from '../../reference/rules/rules.ts';
-import { KEEPS_A_FILE } from './addon.ts';
+import { PERSISTENCE_TEST } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
 import { isEverywhere, servingNodes, tolerationsOf } from './in-cluster.ts';
@@ -70,7 +70,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
       secrets: [{ name: SECRET, data: { 'config.yaml': { clusters: [cluster] } } }],
       proof: {
         what: 'a volume keeps a file when its pod moves to another VM of the same host',
-        scripts: KEEPS_A_FILE,
+        scripts: PERSISTENCE_TEST,
         storageClass: CLASS,
         // A volume on local storage stays with its host.
         moves: hosts.map((host) => serving.flatMap(({ node }) => (node.proxmox?.host === host ? [node.name] : []))),

@@ -1,6 +1,6 @@
 /** Container runtimes besides runc: Kata, gVisor, and simple ones that need only an extension and a RuntimeClass. */
 import type { FeatureDefinition } from './feature.ts';
-import { placeLabels, runtimeClass } from './in-cluster.ts';
+import { featureNodeLabels, runtimeClass } from './in-cluster.ts';
 import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
 const RUNTIME_REMOVAL = [
@@ -20,7 +20,7 @@ export const KATA: FeatureDefinition = {
   manifests: (use) => [
     runtimeClass({ feature: 'kata', name: 'kata', handler: 'kata', overhead: { memory: '130Mi', cpu: '250m' } }, use),
   ],
-  config: (use) => ({ documents: placeLabels('kata', use) }),
+  config: (use) => ({ documents: featureNodeLabels('kata', use) }),
   addon: () => ({
     // The RuntimeClass is deployed by the machine config.
     namespace: 'kube-system',
@@ -42,7 +42,7 @@ export const GVISOR: FeatureDefinition = {
     { kind: 'unseen', what: 'that dmesg in a pod of the RuntimeClass prints gVisor’s own text' },
   ],
   manifests: (use) => [runtimeClass({ feature: 'gvisor', name: 'gvisor', handler: 'runsc' }, use)],
-  config: (use) => ({ documents: placeLabels('gvisor', use) }),
+  config: (use) => ({ documents: featureNodeLabels('gvisor', use) }),
   removal: RUNTIME_REMOVAL,
   notes: ['Nodes with /dev/kvm also have the handler runsc-kvm.'],
   source: `${EXTENSIONS}/gvisor`,
@@ -64,7 +64,7 @@ function plainRuntime(name: string, title: string, className: string = name): Fe
     image: () => ({ extensions: [name] }),
     checks: () => [{ kind: 'runtime-class', handler: name }],
     manifests: (use) => [runtimeClass({ feature: name, name: className, handler: name }, use)],
-    config: (use) => ({ documents: placeLabels(name, use) }),
+    config: (use) => ({ documents: featureNodeLabels(name, use) }),
     removal: RUNTIME_REMOVAL,
     source: `${EXTENSIONS}/${name}`,
   };

@@ -243,7 +243,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
 
 function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
   const expires = textOption(options, 'expires');
-  if (expires === undefined) return lapsesUnsaid(options);
+  if (expires === undefined) return unknownExpiryNotice(options);
   const end = Date.parse(expires);
   if (Number.isNaN(end)) return undefined;
   const days = Math.floor((end - now.getTime()) / DAY_MS);
@@ -264,7 +264,7 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
  * Tailscale and Headscale keys do not contain their expiry date. Keys from a command are always fresh, and OAuth clients do not expire, so
  * neither gets the notice.
  */
-function lapsesUnsaid(options: FeatureOptions): FeatureRemark | undefined {
+function unknownExpiryNotice(options: FeatureOptions): FeatureRemark | undefined {
   const isMade = options['oauth'] === true || 'exec' in mapOption(options, 'authKey');
   if (options['authKey'] === undefined || isMade) return undefined;
   return {

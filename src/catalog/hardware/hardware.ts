@@ -22,12 +22,12 @@ export type HardwareLookup =
 export function findHardware(name: string): HardwareLookup {
   const profile = BY_NAME.get(name);
   if (profile !== undefined) return { kind: 'exact', profile };
-  const guess = boardMeantBy(name) ?? nearest(name, BY_NAME.keys()) ?? meantBy(name);
+  const guess = boardMeantBy(name) ?? nearest(name, BY_NAME.keys()) ?? guessProfile(name);
   return guess === undefined ? { kind: 'unknown', name } : { kind: 'unknown', name, nearest: guess };
 }
 
 /** Guesses a profile from one of its extensions (`i915`), a chip number (`rtl8125`), or a word in its title (`Radeon`, `Proxmox`). */
-function meantBy(word: string): string | undefined {
+function guessProfile(word: string): string | undefined {
   const written = word.toLowerCase();
   const withExtension = HARDWARE.filter(({ extensions }) => extensions.includes(written)).toSorted(
     (left, right) => left.extensions.length - right.extensions.length,
@@ -42,14 +42,14 @@ function meantBy(word: string): string | undefined {
 
 /** The modules that the profile needs under `machine.kernel.modules` on that Talos. */
 export function modulesOf(profile: HardwareProfile, talos: string): readonly KernelModule[] {
-  return [...(profile.modules ?? []), ...(olderOf(profile, talos)?.modules ?? [])];
+  return [...(profile.modules ?? []), ...(legacyRequirements(profile, talos)?.modules ?? [])];
 }
 
 export function sysctlsOf(profile: HardwareProfile, talos: string): Readonly<Record<string, string>> {
-  return { ...profile.sysctls, ...olderOf(profile, talos)?.sysctls };
+  return { ...profile.sysctls, ...legacyRequirements(profile, talos)?.sysctls };
 }
 
-function olderOf({ older }: HardwareProfile, talos: string): HardwareProfile['older'] {
+function legacyRequirements({ older }: HardwareProfile, talos: string): HardwareProfile['older'] {
   return older === undefined || isAtLeastMinor(talos, older.before) ? undefined : older;
 }
 
@@ -83,13 +83,13 @@ export function suggestHardware(inventory: MachineInventory): readonly HardwareP
 }
 
 function fits(detect: Detection, inventory: MachineInventory): boolean {
-  if (detect.cpu !== undefined) return isOfMaker(inventory.cpuManufacturer, detect.cpu);
-  if (detect.machine !== undefined) return isOfMaker(inventory.machineManufacturer, detect.machine);
+  if (detect.cpu !== undefined) return matchesManufacturer(inventory.cpuManufacturer, detect.cpu);
+  if (detect.machine !== undefined) return matchesManufacturer(inventory.machineManufacturer, detect.machine);
   return (detect.pci ?? []).some((pattern) => inventory.pci.some((device) => matches(pattern, device)));
 }
 
 /** SMBIOS says `Advanced Micro Devices, Inc.`, CPUID `AuthenticAMD`. */
-function isOfMaker(said: string | undefined, maker: string): boolean {
+function matchesManufacturer(said: string | undefined, maker: string): boolean {
   if (said === undefined) return false;
   return said.includes(maker) || (maker === 'AMD' && said.includes('Advanced Micro Devices'));
 }

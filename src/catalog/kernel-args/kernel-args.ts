@@ -1,7 +1,7 @@
 /** The kernel command line: the purpose of each argument, the arguments that Talos sets itself, and changes that break it. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { CatalogFinding } from '../finding.ts';
-import { nearest, oneSlipAway } from '../nearest.ts';
+import { nearest, oneTypoAway } from '../nearest.ts';
 import { isAtLeastMinor } from '../version.ts';
 import type { KernelArgument } from './argument.ts';
 import { KERNEL_ARGUMENTS } from './data.ts';
@@ -72,7 +72,7 @@ function applyExtra(base: readonly string[], extra: readonly string[]): readonly
   for (const argument of extra) {
     const key = keyOf(argument);
     if (isRemoval(argument)) {
-      line = line.filter((present) => !isTakenAway(present, argument.slice(1)));
+      line = line.filter((present) => !matchesRemoval(present, argument.slice(1)));
       continue;
     }
     const isReplacing = (key === 'console' || key === 'talos.platform') && !replaced.has(key);
@@ -83,7 +83,7 @@ function applyExtra(base: readonly string[], extra: readonly string[]): readonly
   return line;
 }
 
-function isTakenAway(present: string, removal: string): boolean {
+function matchesRemoval(present: string, removal: string): boolean {
   return removal.includes('=') ? present === removal : keyOf(present) === removal;
 }
 
@@ -112,7 +112,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
   if (known === undefined) {
     const isTalos = key.startsWith('talos.');
     // The kernel has thousands of arguments and silently ignores unknown ones, so report only likely typos.
-    const guess = isTalos ? nearest(key, BY_KEY.keys()) : oneSlipAway(key, BY_KEY.keys());
+    const guess = isTalos ? nearest(key, BY_KEY.keys()) : oneTypoAway(key, BY_KEY.keys());
     if (!isTalos && guess === undefined) return [];
     const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is not known here`;
     return [

@@ -3,7 +3,7 @@ import { findExtension } from '../extensions/extensions.ts';
 import { isAtLeastMinor } from '../version.ts';
 import type { NodeProbe, Probe } from './probe.ts';
 
-export interface BroughtParts {
+export interface ProbedSettings {
   /** Short names. */
   readonly extensions?: readonly string[];
   /** Removals (`-key`) get no probe. */
@@ -12,7 +12,7 @@ export interface BroughtParts {
   readonly sysctls?: Readonly<Record<string, string>>;
 }
 
-export function derivedProbes(brought: BroughtParts, talos: string): readonly NodeProbe[] {
+export function derivedProbes(brought: ProbedSettings, talos: string): readonly NodeProbe[] {
   const { extensions = [], kernelArgs = [], modules = [], sysctls = {} } = brought;
   return [
     ...extensions.map((name): NodeProbe => ({ kind: 'extension', name })),

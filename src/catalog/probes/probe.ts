@@ -4,7 +4,7 @@
  */
 import type { FeatureGate, GateCondition } from '../features/feature.ts';
 
-export type Probe = NodeProbe | ClusterProbe | UnseenProbe;
+export type Probe = NodeProbe | ClusterProbe | UnverifiableProbe;
 
 /** A probe that runs on each node with the feature or hardware. */
 export type NodeProbe =
@@ -67,7 +67,7 @@ export type ClusterProbe =
     };
 
 /** A fact that Ichor cannot verify through any API. It is reported, but never passes. */
-export interface UnseenProbe {
+export interface UnverifiableProbe {
   readonly kind: 'unseen';
   readonly what: string;
 }
@@ -78,7 +78,7 @@ export function describeProbe(probe: Probe): string {
     case 'extension':
       return `the extension ${probe.name} is on the node`;
     case 'service':
-      return `${probe.id} is Running${fromThen(probe.since)}`;
+      return `${probe.id} is Running${sinceSuffix(probe.since)}`;
     case 'kernel-module':
       return `the kernel module ${probe.name} is loaded`;
     case 'kernel-argument':
@@ -86,7 +86,7 @@ export function describeProbe(probe: Probe): string {
     case 'sysctl':
       return `sysctl ${probe.key} is ${probe.value}`;
     case 'file':
-      return `${probe.path} exists${fromThen(probe.since)}`;
+      return `${probe.path} exists${sinceSuffix(probe.since)}`;
     case 'file-content':
       return `${probe.path} says ${probe.content}`;
     case 'watchdog':
@@ -145,6 +145,6 @@ export function needsKubernetes(probe: Probe): boolean {
   );
 }
 
-function fromThen(since: string | undefined): string {
+function sinceSuffix(since: string | undefined): string {
   return since === undefined ? '' : ` (from Talos ${since} on)`;
 }

@@ -4,13 +4,13 @@ import { withDeadline } from '../../base/system.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { RunEvent } from '../../lifecycle/core/index.ts';
 import type { IchorContext } from '../context.ts';
-import { talkColours } from '../output.ts';
+import { stderrColours } from '../output.ts';
 import { renderCause } from '../terminal/diagnosis.ts';
 
 /** A step counts as stalled after twice its expected time, but no earlier than this. */
 const STALLED_MS = 2 * 60_000;
-const PATIENCE_MS = 60_000;
-const MOST_CAUSES = 3;
+const DIAGNOSIS_TIMEOUT_MS = 60_000;
+const MAX_CAUSES = 3;
 /** Rules to hide, because they only reflect unfinished work or repeat the run's own message. */
 const UNFINISHED = new Set([
   'in-maintenance',
@@ -56,19 +56,19 @@ export class RunDoctor {
 
   /** Runs the doctor and prints new causes. */
   async ask(signal: AbortSignal): Promise<void> {
-    const deadline = withDeadline(this.#place.surroundings.clock, PATIENCE_MS, signal);
+    const deadline = withDeadline(this.#place.surroundings.clock, DIAGNOSIS_TIMEOUT_MS, signal);
     try {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#place));
       const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
       const news = causes
         .filter(({ severity, rule }) => severity === 'error' && !UNFINISHED.has(rule))
-        .slice(0, MOST_CAUSES)
+        .slice(0, MAX_CAUSES)
         .filter((cause) => !this.#printed.has(keyOf(cause)));
       for (const cause of news) this.#printed.add(keyOf(cause));
       if (news.length > 0)
         this.#print(
-          ['The doctor found:', ...news.map((cause) => renderCause(cause, talkColours(this.#context)))].join('\n'),
+          ['The doctor found:', ...news.map((cause) => renderCause(cause, stderrColours(this.#context)))].join('\n'),
         );
     } catch {
       // Ignore the doctor's failure: the run prints its own message anyway.

@@ -8,7 +8,7 @@ import type { FileFlags, WorldFlags } from '../flags.ts';
 import { openSurroundings } from '../world.ts';
 import { openNode } from '../../app/nodes/open-node.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
-import { openWay } from '../../app/nodes/access.ts';
+import { openAccess } from '../../app/nodes/access.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export interface AskedNode {
@@ -28,7 +28,7 @@ export async function askNode<T>(
   selectNodes(cluster, [node]);
   const surroundings = openSurroundings(context, flags);
   const bundle = await openBundle(context, cluster);
-  const { way } = await openWay(context, { cluster, bundle, surroundings, at: flags.at });
+  const { way } = await openAccess(context, { cluster, bundle, surroundings, at: flags.at });
   const reach = new Reach(way);
   try {
     const { session } = await openNode(reach, cluster, node, context.signal);

@@ -25,7 +25,7 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
   if (rest.length === 0 && head !== 'machine' && head !== 'cluster') {
     const kind = table.kinds.get(head);
     const fields = kind === undefined ? undefined : table.types.get(kind.root)?.fields;
-    if (kind === undefined || fields === undefined) return ofAnotherMinor(head, minor);
+    if (kind === undefined || fields === undefined) return otherMinorAnswers(head, minor);
     const lines = [
       `A document of Talos ${minor}${kind.named ? ', one for each name' : ''}.`,
       ...fields.map(({ key }) => `${key}: ${fieldFacts(head, [key], minor)?.type ?? 'anything'}`),
@@ -43,7 +43,7 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
   return [{ kind: 'field', title: term, lines }];
 }
 
-function ofAnotherMinor(kind: string, minor: TalosMinor): readonly Answer[] {
+function otherMinorAnswers(kind: string, minor: TalosMinor): readonly Answer[] {
   const known = TALOS_MINORS.filter((other) => documentTable(other).kinds.has(kind));
   const [first] = known;
   if (first === undefined) return [];

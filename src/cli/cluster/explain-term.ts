@@ -1,7 +1,7 @@
 /** Looks up a term among keys, rules, features, the catalogue, Talos documents and schematics. */
 import type { FeatureDefinition, FeatureDocument, FeatureNode } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
-import { explainElsewhere } from '../../catalog/elsewhere.ts';
+import { explainForeignTerm } from '../../catalog/elsewhere.ts';
 import { explain } from '../../catalog/explain.ts';
 import { EXTENSIONS, extensionsOf } from '../../catalog/extensions/extensions.ts';
 import { HARDWARE } from '../../catalog/hardware/hardware.ts';
@@ -43,7 +43,7 @@ export interface TermQuestion {
 /** Empty when nothing is known. */
 export async function explainTerm(written: string, question: TermQuestion): Promise<readonly Answer[]> {
   if (isSchematicId(written)) return explainId(written, question);
-  const term = inItsOwnCase(written.replace(/^features\.(?=[\w-]+$)/, ''));
+  const term = canonicalCase(written.replace(/^features\.(?=[\w-]+$)/, ''));
   const list = listOf(term, question.talos);
   const own = referenceAnswers(term);
   if (list !== undefined) return [list, ...own];
@@ -73,7 +73,7 @@ export async function explainTerm(written: string, question: TermQuestion): Prom
 }
 
 /** Corrects the case of a known term, such as `I915` or `uservolumeconfig`. */
-function inItsOwnCase(term: string): string {
+function canonicalCase(term: string): string {
   const known = [
     ...LISTS,
     ...FEATURES.map(({ name }) => name),
@@ -183,7 +183,7 @@ function exampleNode(talos: string): FeatureNode {
 }
 
 function elsewhereAnswers(term: string): readonly Answer[] {
-  const found = explainElsewhere(term);
+  const found = explainForeignTerm(term);
   return found === undefined ? [] : [{ kind: 'not of Talos', title: term, lines: [found.text], source: found.source }];
 }
 

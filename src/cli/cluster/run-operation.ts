@@ -3,13 +3,19 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 import { operate, preview, type OperateRequest, type ClusterTarget } from '../../app/runs/operate.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { wordOf, type Consent, type NodeDrill, type Operation, type RunResult } from '../../lifecycle/core/index.ts';
+import {
+  consentToken,
+  type Consent,
+  type NodeDrill,
+  type Operation,
+  type RunResult,
+} from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { print, printJson, printProse, say, talkColours } from '../output.ts';
+import { print, printJson, printProse, say, stderrColours } from '../output.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { renderLineToCopy } from '../terminal/line-to-copy.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
@@ -18,11 +24,11 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openSurroundings } from '../world.ts';
 import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
-import { planShower, planText, sayFindings, type ShownPlan } from './show-plan.ts';
+import { createPlanPrinter, planText, sayFindings, type ShownPlan } from './show-plan.ts';
 
 export { operations } from '../../lifecycle/subjects.ts';
 
-export interface Manner {
+export interface RunOperationOptions {
   /** Set if the command has already loaded the cluster file. */
   readonly cluster?: Cluster;
   readonly request?: OperateRequest;
@@ -39,7 +45,7 @@ export async function runOperation(
   given: IchorContext,
   flags: RebootingFlags & { readonly prune?: boolean },
   operation: Operation,
-  manner: Manner = {},
+  manner: RunOperationOptions = {},
 ): Promise<void> {
   const context = holdingWarnings(given, flags);
   const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
@@ -55,7 +61,7 @@ export async function runOperation(
   };
   const scene = { cluster, goal: operation.goal };
   if (flags.dryRun)
-    return tellDryRun(context, flags, { ...scene, ...(await preview(context, place, operation)) }, manner);
+    return printDryRun(context, flags, { ...scene, ...(await preview(context, place, operation)) }, manner);
   const { printResult } = manner;
   const view = createRunView(context, place.surroundings.clock, { ...flags, ...(printResult && { output: 'text' }) });
   const doctor = flags.output === 'text' ? new RunDoctor(context, place, view.say) : undefined;
@@ -81,7 +87,7 @@ export async function runOperation(
   else if (flags.output === 'text')
     say(
       context,
-      renderEnding(result, { colours: talkColours(context), nodes: view.progress().nodes, flags: sameFlags(flags) }),
+      renderEnding(result, { colours: stderrColours(context), nodes: view.progress().nodes, flags: sameFlags(flags) }),
     );
   if (result.exit !== 0) throw new Exit(result.exit);
 }
@@ -97,9 +103,9 @@ function dialogue(
   context: IchorContext,
   flags: OperationFlags,
   view: RunView,
-  manner: Manner & { readonly scene: Pick<ShownPlan, 'cluster' | 'goal'> },
+  manner: RunOperationOptions & { readonly scene: Pick<ShownPlan, 'cluster' | 'goal'> },
 ): OperateRequest {
-  const show = planShower(context, flags);
+  const show = createPlanPrinter(context, flags);
   const { withoutTerminal = 'Add --yes, or look at the plan with --dry-run.' } = manner;
   const holding = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();
@@ -139,7 +145,7 @@ function dialogue(
 
 function askConsent(context: IchorContext, consents: readonly Consent[]): Promise<boolean> {
   for (const text of new Set(consents.flatMap(({ loss, hint }) => [`${loss}.`, hint ?? []].flat()))) say(context, text);
-  return askYesOrNo(context, `Allow ${[...new Set(consents.map(wordOf))].join(', ')}?`);
+  return askYesOrNo(context, `Allow ${[...new Set(consents.map(consentToken))].join(', ')}?`);
 }
 
 async function askForName(context: IchorContext, cluster: string, consents: readonly Consent[]): Promise<boolean> {
@@ -150,11 +156,11 @@ async function askForName(context: IchorContext, cluster: string, consents: read
   return answer === cluster;
 }
 
-function tellDryRun(
+function printDryRun(
   context: IchorContext,
   flags: OperationFlags,
   shown: ShownPlan,
-  { noteKey = 'note' }: Manner,
+  { noteKey = 'note' }: RunOperationOptions,
 ): void {
   const { plan, note } = shown;
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });

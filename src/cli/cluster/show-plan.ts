@@ -1,7 +1,7 @@
 /** Prints a plan for a person, with its findings above it. */
 import { GivenConsents } from '../../lifecycle/core/index.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
-import { columnsOf, dataColours, say, talkColours } from '../output.ts';
+import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { findingsBeside, renderPlan } from '../terminal/plan.ts';
@@ -17,7 +17,7 @@ export interface PlanViewFlags {
 export function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
   return renderPlan({
     ...shown,
-    colours: stream === context.process.stdout ? dataColours(context) : talkColours(context),
+    colours: stream === context.process.stdout ? stdoutColours(context) : stderrColours(context),
     columns: columnsOf(stream),
     confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
     isVerbose: flags.verbose,
@@ -27,11 +27,11 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
 
 export function sayFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
   const findings = findingsBeside(plan);
-  if (findings.length > 0) say(context, renderShortFindings(findings, talkColours(context)));
+  if (findings.length > 0) say(context, renderShortFindings(findings, stderrColours(context)));
 }
 
 /** Returns a function that prints a plan, unless it is identical to the previous one. */
-export function planShower(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
+export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
   let last: string | undefined;
   return (shown) => {
     const text = planText(context, context.process.stderr, flags, shown);

@@ -47,7 +47,7 @@ export async function writeConfigs(
       }
       const target = known.has(path) ? atPath(path, () => realpathSync(path)) : path;
       const content = Buffer.from(file.config);
-      if (!holds(target, content)) pending.push(atPath(path, () => prepareFile({ path, target }, content, mark)));
+      if (!isUpToDate(target, content)) pending.push(atPath(path, () => prepareFile({ path, target }, content, mark)));
       count += 1;
     }
     for (const { path, temporary, target } of pending) atPath(path, () => renameSync(temporary, target));
@@ -71,7 +71,7 @@ function linksIn(folder: string): ReadonlySet<string> {
 }
 
 /** True if the file already has this content and mode 0600. */
-function holds(path: string, content: Buffer): boolean {
+function isUpToDate(path: string, content: Buffer): boolean {
   try {
     const file = statSync(path, { throwIfNoEntry: false });
     const isAlike = file?.isFile() === true && file.size === content.length && (file.mode & 0o777) === 0o600;

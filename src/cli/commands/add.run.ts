@@ -33,7 +33,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
       : { name, fields: fieldsOf(flags, mac) };
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);
-  await refuseWrong(this, cluster, { node, after });
+  await refuseInvalidResult(this, cluster, { node, after });
   const isWritten = !flags.dryRun;
   if (isWritten) await replaceFile(resolve(this.cwd, cluster.file), after);
   if (flags.output === 'json') return printJson(this, { file: cluster.file, node: node.name, written: isWritten });
@@ -101,7 +101,7 @@ function diskOf(text: string): string | Readonly<Record<string, string>> {
 }
 
 /** Throws if the edited cluster file would have an error. */
-async function refuseWrong(
+async function refuseInvalidResult(
   context: IchorContext,
   { file }: Cluster,
   { node, after }: { readonly node: NewNode; readonly after: string },

@@ -1,6 +1,6 @@
 /** The code of `ichor backup`. */
 import { findMissingKeyInBackup } from '../../app/backups/backup-keys.ts';
-import { listBackups, localFolder, openPlace, placeName } from '../../app/backups/backup-places.ts';
+import { listBackups, localFolder, openPlace, defaultBackupLocation } from '../../app/backups/backup-places.ts';
 import { pruneBackups } from '../../app/backups/prune-backups.ts';
 import { takeBackup } from '../../app/backups/take-backup.ts';
 import { requireWhole } from '../../backup/database-file.ts';
@@ -24,7 +24,8 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
   else print(this, renderTaken(taken));
   if (flags.plaintext)
     say(this, 'warning: this backup is not encrypted. Whoever reads it may get access to the cluster.');
-  if (flags.to !== undefined || placeName(cluster, surroundings) !== localFolder(cluster, surroundings)) return;
+  if (flags.to !== undefined || defaultBackupLocation(cluster, surroundings) !== localFolder(cluster, surroundings))
+    return;
   say(
     this,
     surroundings.simulated === undefined
@@ -63,7 +64,7 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
 export async function runPrune(this: IchorContext, flags: PruneFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const surroundings = openSurroundings(this, flags);
-  const place = await openPlace(this, flags.from ?? placeName(cluster, surroundings), cluster);
+  const place = await openPlace(this, flags.from ?? defaultBackupLocation(cluster, surroundings), cluster);
   const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: surroundings.clock.now() });
   if (flags.output === 'json') printJson(this, { backups, isDryRun: flags.dryRun });
   else print(this, renderPruned(backups, flags.dryRun));

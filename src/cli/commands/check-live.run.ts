@@ -1,12 +1,17 @@
 /** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
 import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
-import { lookAtTalosconfig } from '../../app/credentials/talosconfig-check.ts';
+import { readAndCheckTalosconfig } from '../../app/credentials/talosconfig-check.ts';
 import { withDnsNames } from '../../app/nodes/access.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { wallClock } from '../../base/system.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
-import { valueOf, type NodeObservation, type Observation, type PortLook } from '../../observe/facts/observation.ts';
+import {
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type PortProbeResult,
+} from '../../observe/facts/observation.ts';
 import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { decodePem } from '../../secrets/bundle.ts';
@@ -31,7 +36,7 @@ interface LiveNode extends Pick<NodeObservation, 'node' | 'reached'> {
 }
 
 const KUBERNETES_PORT = 6443;
-const PATIENCE_MS = 3_000;
+const PROBE_TIMEOUT_MS = 3_000;
 
 export async function checkLive(context: IchorContext, cluster: Cluster, flags: WorldFlags): Promise<LiveCheck> {
   const surroundings = openSurroundings(context, flags);
@@ -59,7 +64,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
         ...found,
         ...(plan.accepted ?? []),
         ...(await kubernetesFindings(context, cluster, { observation, surroundings })),
-        ...(await lookAtTalosconfig(context, {
+        ...(await readAndCheckTalosconfig(context, {
           cluster,
           authority:
             hasSecrets && !isOutdated(observation.bundle, 'talos-ca') ? decodePem(bundle.certs.os.crt) : undefined,
@@ -98,7 +103,7 @@ export function renderLive({ nodes, hasSecrets }: LiveCheck, colours: Colours): 
   return renderTable(['NODE', 'ADDRESS', 'STATE'], rows);
 }
 
-function shortState({ ports }: { readonly ports?: readonly PortLook[] }): string {
+function shortState({ ports }: { readonly ports?: readonly PortProbeResult[] }): string {
   const states = ports?.map(({ port, state }) => `${port} ${state}`) ?? [];
   return states.length === 0 ? 'not found' : states.join(', ');
 }
@@ -122,7 +127,7 @@ async function kubernetesFindings(
     const look = {
       address: reached.address,
       port: KUBERNETES_PORT,
-      state: await probe.look(reached.address, KUBERNETES_PORT, context.signal, PATIENCE_MS),
+      state: await probe.look(reached.address, KUBERNETES_PORT, context.signal, PROBE_TIMEOUT_MS),
     };
     if (look.state === 'open' || look.state === 'refused') return [];
     return [

@@ -8,7 +8,7 @@ import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, printJson, printProse } from '../output.ts';
+import { stdoutColours, printJson, printProse } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
@@ -19,8 +19,8 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   const isSound = cluster !== undefined && !hasErrors(linted);
   const inFile = framed([
     ...linted,
-    ...(isSound ? await verified(this, cluster) : await judged(understood)),
-    ...(await lapsing(understood)),
+    ...(isSound ? await verified(this, cluster) : await lintConfigsOnly(understood)),
+    ...(await expiryFindings(understood)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const mayLook = flags.live && cluster !== undefined && !hasErrors(inFile);
@@ -33,10 +33,10 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   } else {
     if (live !== undefined) {
       const { renderLive } = await import('./check-live.run.ts');
-      printProse(this, `${renderLive(live, dataColours(this))}\n`);
+      printProse(this, `${renderLive(live, stdoutColours(this))}\n`);
     }
     const open = findings.filter((finding) => !isAccepted(finding));
-    if (open.length > 0) printProse(this, renderFindings(open, dataColours(this)));
+    if (open.length > 0) printProse(this, renderFindings(open, stdoutColours(this)));
     const size = cluster === undefined ? '' : `${cluster.name}, ${counted(cluster.nodes.length, 'node')}: `;
     printProse(this, `${file}: ${size}${countFindings(findings)}`);
   }
@@ -56,13 +56,13 @@ function unused(
 }
 
 /** Lints the configs of a file that has errors. Skips Talos' validation, which would repeat those errors. */
-async function judged(cluster: Cluster | undefined): Promise<readonly Finding[]> {
+async function lintConfigsOnly(cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined) return [];
   const { configFindings } = await import('../../render/configured.ts');
   return configFindings(cluster);
 }
 
-async function lapsing(cluster: Cluster | undefined): Promise<readonly Finding[]> {
+async function expiryFindings(cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined || cluster.features.length === 0) return [];
   const { lapsingFindings } = await import('../../spec/lint/features.ts');
   return lapsingFindings(cluster, wallClock.date());

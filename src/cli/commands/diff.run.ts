@@ -10,7 +10,7 @@ import { sampleFeatures } from '../../app/project/features.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, print, printJson } from '../output.ts';
+import { stdoutColours, print, printJson } from '../output.ts';
 import type { DiffFlags } from './diff.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { loadFile } from '../../app/project/cluster-file.ts';
@@ -33,7 +33,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
     return diffConfigs(config, other).map((difference) => ({ node, ...markUnknown(difference, unknown) }));
   });
   if (flags.output === 'json') printJson(this, { only, differences });
-  else print(this, text({ differences, only }, dataColours(this)));
+  else print(this, text({ differences, only }, stdoutColours(this)));
   if (differences.length > 0 || Object.values(only).some((names) => names.length > 0)) throw new Exit(2);
 }
 
@@ -66,7 +66,7 @@ interface Found {
   readonly only: Readonly<Record<string, readonly string[]>>;
 }
 
-function text({ differences, only }: Found, colours: ReturnType<typeof dataColours>): string {
+function text({ differences, only }: Found, colours: ReturnType<typeof stdoutColours>): string {
   const lines = Object.entries(only).flatMap(([file, nodes]) =>
     nodes.length === 0 ? [] : [`Only in ${file}: ${nodes.join(', ')}`],
   );

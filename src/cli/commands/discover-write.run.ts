@@ -32,7 +32,7 @@ export async function planLeases(
 ): Promise<LeaseUpdate> {
   const changes = cluster.nodes.flatMap((node) => leaseOf(node, machines));
   const edits = editsOf(context, cluster, changes);
-  await refuseWrong(context, cluster, { changes, edits });
+  await refuseInvalidResult(context, cluster, { changes, edits });
   return { changes, edits };
 }
 
@@ -72,7 +72,11 @@ function editsOf(context: IchorContext, cluster: Cluster, changes: readonly Addr
 }
 
 /** Throws unless the edited files load without errors and have the discovered addresses. */
-async function refuseWrong(context: IchorContext, cluster: Cluster, { changes, edits }: LeaseUpdate): Promise<void> {
+async function refuseInvalidResult(
+  context: IchorContext,
+  cluster: Cluster,
+  { changes, edits }: LeaseUpdate,
+): Promise<void> {
   if (edits.length === 0) return;
   const texts = new Map(edits.map(({ file, after }) => [file, after]));
   const { cluster: result, findings } = await loadConfigured({

@@ -7,8 +7,8 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { listenAddress } from '../listen.ts';
-import { dataColours, print, printJson, say, type Colours } from '../output.ts';
-import { see } from '../terminal/boots.ts';
+import { stdoutColours, print, printJson, say, type Colours } from '../output.ts';
+import { symptomHint } from '../terminal/boots.ts';
 import { renderSymptom } from '../terminal/diagnosis.ts';
 import { openSurroundings } from '../world.ts';
 import type { DoctorNetbootFlags } from './doctor.ts';
@@ -29,13 +29,13 @@ export async function runDoctorNetboot(
   const evidence = await gatherNetbootEvidence(this, { cluster, own, port: listen?.port ?? HTTP_PORT, store });
   const checks = judgeNetboot(evidence);
   if (flags.output === 'json') printJson(this, { address: own.address, checks });
-  else for (const check of checks) print(this, renderCheck(check, dataColours(this)));
+  else for (const check of checks) print(this, renderCheck(check, stdoutColours(this)));
   if (checks.some(({ state }) => state === 'wrong')) throw new Exit(3);
 }
 
 function renderCheck({ state, message, hint, symptom }: NetbootCheck, colours: Colours): string {
   const mark = { right: colours.green('✓'), wrong: colours.red('✗'), unknown: colours.cyan('●') }[state];
-  return `${mark} ${message}${see(symptom)}${hint === undefined ? '' : `\n  hint: ${hint}`}`;
+  return `${mark} ${message}${symptomHint(symptom)}${hint === undefined ? '' : `\n  hint: ${hint}`}`;
 }
 
 function explain(context: IchorContext, { output }: DoctorNetbootFlags, words: string): void {

@@ -12,7 +12,7 @@ import type { Evidence } from '../../health/evidence.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, printJson, printProse, say } from '../output.ts';
+import { stdoutColours, printJson, printProse, say } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
 import { openSurroundings } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
@@ -26,7 +26,10 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       { hint: 'Run `ichor doctor --probe`.' },
     );
   if (words.length > 0) return explainText(this, flags, words.join(' '));
-  const examined = flags.from === undefined ? judged(this, await gather(this, flags)) : judgedReport(this, flags.from);
+  const examined =
+    flags.from === undefined
+      ? diagnoseAndRender(this, await gather(this, flags))
+      : diagnoseReportFile(this, flags.from);
   const { evidence, causes, text, skipped } = examined;
   if (flags.output === 'json')
     printJson(this, {
@@ -55,20 +58,20 @@ async function gather(context: IchorContext, flags: DoctorFlags): Promise<Eviden
 
 const MAX_BYTES = 256 * 2 ** 20;
 
-function judged(context: IchorContext, evidence: Evidence) {
+function diagnoseAndRender(context: IchorContext, evidence: Evidence) {
   const causes = diagnose(evidence);
-  const text = renderDiagnosis(evidence, causes, dataColours(context));
+  const text = renderDiagnosis(evidence, causes, stdoutColours(context));
   return { evidence, causes, text, skipped: notExamined(evidence.sources) };
 }
 
 /** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */
-function judgedReport(context: IchorContext, file: string): ReturnType<typeof judged> {
+function diagnoseReportFile(context: IchorContext, file: string): ReturnType<typeof diagnoseAndRender> {
   const hint = 'Write one with `ichor doctor --report FILE`.';
   const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
   if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });
   try {
-    return judged(context, report);
+    return diagnoseAndRender(context, report);
   } catch (cause) {
     if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
     throw new IchorError(
@@ -91,7 +94,7 @@ function explainText(context: IchorContext, { output }: DoctorFlags, text: strin
     const known = rules.map(({ id, title, why, remedy }) => ({ rule: id, title, why, remedy }));
     return printJson(context, { rules: known, symptoms });
   }
-  const parts = [...rules.map((rule) => renderRule(rule, dataColours(context))), ...symptoms.map(renderSymptom)];
+  const parts = [...rules.map((rule) => renderRule(rule, stdoutColours(context))), ...symptoms.map(renderSymptom)];
   if (parts.length > 0) return printProse(context, parts.join('\n\n'));
   throw new IchorError('not-found', 'the doctor does not know this message', {
     hint: 'Give the whole line, as it was printed. `ichor doctor` without a text examines the cluster.',

@@ -3,7 +3,7 @@ import { askNodes, type NodeAnswers } from '../../app/nodes/ask-nodes.ts';
 import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
-import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import { describeAlarm } from '../../observe/symptoms/etcd.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -86,12 +86,12 @@ function alarmsOf(members: readonly MemberReport[]): readonly Alarm[] {
 }
 
 function alarmText({ alarm, member, node = `member ${member}` }: Alarm): string {
-  const { message, hint } = alarmWords(alarm);
+  const { message, hint } = describeAlarm(alarm);
   return `${node}: ${message}.\n  hint: ${hint}`;
 }
 
 /** The minimum saving that justifies pausing a member for defragmentation. */
-const WORTH_BYTES = 50e6;
+const MIN_DEFRAG_GAIN_BYTES = 50e6;
 const NEAR_QUOTA = 0.8;
 
 function adviceFor(members: readonly MemberReport[]): readonly string[] {
@@ -104,7 +104,8 @@ function adviceFor(members: readonly MemberReport[]): readonly string[] {
     ];
   const sparse = named(
     ({ sizeBytes, usedBytes, quotaBytes }) =>
-      sizeBytes > NEAR_QUOTA * quotaBytes || (sizeBytes > 2 * usedBytes && sizeBytes - usedBytes > WORTH_BYTES),
+      sizeBytes > NEAR_QUOTA * quotaBytes ||
+      (sizeBytes > 2 * usedBytes && sizeBytes - usedBytes > MIN_DEFRAG_GAIN_BYTES),
   );
   return sparse === '' ? [] : [`The file of ${sparse} is much larger than its data. \`ichor etcd defrag\` shrinks it.`];
 }

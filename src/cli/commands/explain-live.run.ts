@@ -5,7 +5,7 @@ import { requireCluster } from '../cluster-file.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, print, printJson, printProse } from '../output.ts';
+import { stdoutColours, print, printJson, printProse } from '../output.ts';
 import { renderCondition } from '../terminal/conditions.ts';
 import { renderEvidence } from '../terminal/status.ts';
 import { openSurroundings } from '../world.ts';
@@ -35,7 +35,7 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
     const steps = plan.steps.filter(({ args }) => args['addon'] === name);
     if (flags.output === 'json') printJson(context, { term: name, conditions: own, steps });
     else {
-      const colours = dataColours(context);
+      const colours = stdoutColours(context);
       for (const condition of own) {
         const evidence = renderEvidence(condition.evidence, cluster.nodes.length);
         printProse(context, [renderCondition(condition, colours), ...evidence.map((line) => `    ${line}`)].join('\n'));

@@ -15,7 +15,7 @@ import { sampleFeatures } from '../../app/project/features.ts';
 import { renderInput } from '../../observe/machine-config/render-nodes.ts';
 import { webFetch } from '../../app/environment/surroundings.ts';
 import { explainTerm } from '../cluster/explain-term.ts';
-import { dataColours, jsonValue, printProse, printJson, type Colours } from '../output.ts';
+import { stdoutColours, jsonValue, printProse, printJson, type Colours } from '../output.ts';
 import type { ExplainFlags } from './explain.ts';
 import { explainLive } from './explain-live.run.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -45,7 +45,7 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
     });
   }
   if (flags.output === 'json') return printJson(this, { term, answers });
-  const colours = dataColours(this);
+  const colours = stdoutColours(this);
   printProse(
     this,
     answers
@@ -88,7 +88,7 @@ async function explainValue(
     printJson(context, { node: name, document: explained.document, path: explained.path, field: facts, trace });
     return;
   }
-  printProse(context, renderTrace(explained, { trace, facts, colours: dataColours(context) }));
+  printProse(context, renderTrace(explained, { trace, facts, colours: stdoutColours(context) }));
 }
 
 interface TraceView {

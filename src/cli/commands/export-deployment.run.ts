@@ -4,7 +4,7 @@ import {
   ENVIRONMENT_SECRET,
   FILES_SECRET,
   SSH_SECRET,
-  type DeploymentWish,
+  type DeploymentOptions,
 } from '../../app/watch/deployment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
@@ -85,7 +85,7 @@ function valuesOf(flag: string, words: readonly string[]): readonly string[] {
   );
 }
 
-function introduction({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentWish): string {
+function introduction({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentOptions): string {
   const create = `#   kubectl --namespace ${namespace} create secret generic`;
   return [
     '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this, and create:',

@@ -40,7 +40,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const server = serverOf(flags, nodes);
   const folder = resolve(this.cwd, flags.to);
   const planOf = createImagePlanner(cluster);
-  const config = flags.configServer === undefined ? [] : await leadToConfig(this, cluster, flags.configServer);
+  const config = flags.configServer === undefined ? [] : await configServerArguments(this, cluster, flags.configServer);
   const targets: BootTarget[] = [];
   const fetchImage = openImageFetcher(this, realSurroundings(this), flags.confirm);
   const fetchTarget = createTargetFetcher(cluster, { fetchImage, config });
@@ -113,7 +113,7 @@ async function warn(
 }
 
 /** Kernel arguments that point to the config server. The bundle is opened only for the public CA certificate. */
-async function leadToConfig(context: IchorContext, cluster: Cluster, url: string): Promise<readonly string[]> {
+async function configServerArguments(context: IchorContext, cluster: Cluster, url: string): Promise<readonly string[]> {
   const origin = serverOrigin(url, '--config-server');
   if (origin.startsWith('http:')) {
     say(

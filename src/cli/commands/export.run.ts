@@ -9,19 +9,19 @@ import { verifySome } from '../../app/project/verify.ts';
 import type { IchorContext } from '../context.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
 import { Exit } from '../failure.ts';
-import { print, printJson, say, talkColours } from '../output.ts';
+import { print, printJson, say, stderrColours } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { ExportFlags } from './export.ts';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runExport(this: IchorContext, flags: ExportFlags): Promise<void> {
-  const cluster = await clusterToLeave(this, flags.file);
+  const cluster = await loadDespiteErrors(this, flags.file);
   const bundle = await openBundle(this, cluster);
   const { features } = await openFeatures(this, cluster, { fetchesEphemeral: true });
   const nodes = selectNodes(cluster, flags.node);
   const configs = renderAll(cluster, { bundle, features }, nodes);
   const refused = verifySome(cluster, configs, { bundle, features }).filter(({ severity }) => severity === 'error');
-  if (refused.length > 0) say(this, renderFindings(refused, talkColours(this)));
+  if (refused.length > 0) say(this, renderFindings(refused, stderrColours(this)));
   const rendered = [...configs.values()];
   const folder = resolve(this.cwd, flags.to);
   await ensurePrivateFolder(folder);
@@ -41,12 +41,12 @@ export async function runExport(this: IchorContext, flags: ExportFlags): Promise
 }
 
 /** Errors of `check` are reported but do not stop the export: users must be able to leave Ichor with a file that it would not apply. */
-async function clusterToLeave(context: IchorContext, file: string | undefined): Promise<Cluster> {
+async function loadDespiteErrors(context: IchorContext, file: string | undefined): Promise<Cluster> {
   const { cluster, findings } = await loadFile(context, file);
   const shown = findings.filter(
     ({ severity }) => severity === 'error' || (cluster === undefined && severity === 'warning'),
   );
-  if (shown.length > 0) say(context, renderFindings(shown, talkColours(context)));
+  if (shown.length > 0) say(context, renderFindings(shown, stderrColours(context)));
   if (cluster !== undefined) return cluster;
   say(context, `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}`);
   throw new Exit(1);

@@ -19,12 +19,13 @@ import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs.run.ts';
-import { endImport, homeOf } from './import-output.ts';
+import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
-  const secretsTo = given.secretsTo ?? relative(this.cwd, resolve(homeOf(this, { ...given, to }), DEFAULT_SECRETS));
+  const secretsTo =
+    given.secretsTo ?? relative(this.cwd, resolve(clusterFileFolder(this, { ...given, to }), DEFAULT_SECRETS));
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
   const { ca, crt, key, endpoints, nodes = [], proxy } = contextOf(this, flags);
   await refuseUnwritable(this, flags);

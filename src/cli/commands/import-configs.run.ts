@@ -6,14 +6,14 @@ import type { ImportReport } from '../../app/import/report.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { IchorContext } from '../context.ts';
-import { endImport, homeOf, importTools, refuseExisting, reportImport } from './import-output.ts';
+import { endImport, clusterFileFolder, importTools, refuseExisting, reportImport } from './import-output.ts';
 import { refuseUnprotected, variablesFile, writeSecretFiles } from './import-secret-files.ts';
 import type { ImportConfigsFlags } from './import.ts';
 
 export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 
 export async function runImportConfigs(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
-  const folder = readConfigsFolder(resolve(this.cwd, path), { named: path, home: homeOf(this, flags) });
+  const folder = readConfigsFolder(resolve(this.cwd, path), { named: path, home: clusterFileFolder(this, flags) });
   endImport(
     await writeImport(this, flags, { ...folder, source: 'machine configs', notes: [...folder.notes, AS_WRITTEN] }),
   );
@@ -36,7 +36,7 @@ export async function writeImport(
 ): Promise<ImportReport> {
   const { secretsTo } = flags;
   await refuseUnwritable(context, flags);
-  const home = homeOf(context, flags);
+  const home = clusterFileFolder(context, flags);
   const bundle = secretsTo === undefined ? DEFAULT_SECRETS : relative(home, resolve(context.cwd, secretsTo));
   const paths = { bundle, variables: secretsTo === undefined ? undefined : variablesFile(bundle) };
   const made = await importConfigs({ ...input, paths }, importTools(context, flags, home));

@@ -11,7 +11,7 @@ import { changeText } from '../../lifecycle/config/index.ts';
 import { refuseDuringTry } from '../../lifecycle/core/index.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
+import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import { redactedConfig } from '../../observe/machine-config/redacted-config.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
@@ -55,7 +55,7 @@ export async function runImportLive(
   if (cluster === undefined) throw new IchorError('invalid-input', 'the cluster file has changed meanwhile');
   const bundle = await sampleBundle(cluster.talos, this.random);
   const found = await differencesOf(this, { cluster, bundle, running });
-  const chosen = names.length === 0 ? found.filter(isMadeThere) : names.map((name) => named(found, name, node));
+  const chosen = names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => named(found, name, node));
   const taken = chosen.filter((difference) => !patchText(running, [difference]).includes(SECRET));
   for (const difference of chosen.filter((one) => !taken.includes(one)))
     say(this, `${nameOf(difference)} is left out, because it is secret or may be. Write it by hand, as a reference.`);
@@ -99,12 +99,12 @@ async function differencesOf(
   const differences = own === undefined ? [] : await redactedDifferences(running.config, own, running.talos);
   // Count an extra manifest even if it is inert, since the file lacks it.
   const counts = (one: ConfigDifference): boolean =>
-    one.isInert !== true || (isOfManifest(one) && one.change === 'removed');
+    one.isInert !== true || (isInlineManifestChange(one) && one.change === 'removed');
   return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');
 }
 
 /** True if the setting originated on the node. A differing value in the file is a pending change instead, unless it is only Talos' default. */
-function isMadeThere({ change, isDefault }: ConfigDifference): boolean {
+function originatesOnNode({ change, isDefault }: ConfigDifference): boolean {
   return change === 'removed' || (change === 'changed' && isDefault === true);
 }
 

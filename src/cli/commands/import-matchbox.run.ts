@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, normalize, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { FROM_NODES, otherWayFor } from '../../app/import/folder.ts';
+import { FROM_NODES, suggestImporter } from '../../app/import/folder.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { sortFiles, type ConfigFile, type MachineConfig } from '../../spec/import/machine-configs.ts';
 import {
@@ -22,7 +22,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
   const folder = resolve(this.cwd, path);
   if (!existsSync(join(folder, 'groups')) || !statSync(join(folder, 'groups')).isDirectory())
     throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
-      hint: otherWayFor(folder, 'matchbox') ?? 'Name the folder that matchbox has as -data-path.',
+      hint: suggestImporter(folder, 'matchbox') ?? 'Name the folder that matchbox has as -data-path.',
     });
   const read = readMatchbox(['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name)));
   const found = new Map(read.machines.map((machine) => [machine, configOf(folder, machine)]));

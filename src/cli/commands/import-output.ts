@@ -18,7 +18,11 @@ import { openSurroundings } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
-export function homeOf(context: IchorContext, flags: Pick<ImportFlags, 'to'>, otherwise: string = context.cwd): string {
+export function clusterFileFolder(
+  context: IchorContext,
+  flags: Pick<ImportFlags, 'to'>,
+  otherwise: string = context.cwd,
+): string {
   const to = namedFileOf(flags.to);
   return to === undefined ? otherwise : dirname(resolve(context.cwd, to));
 }
@@ -67,7 +71,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   const report = redacted(made);
   const to = namedFileOf(flags.to);
   for (const [path, patch] of made.files ?? []) {
-    await replacePrivateFile(resolve(homeOf(context, flags), path), patch);
+    await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), patch);
     say(context, `Wrote a long patch to ${path}, beside the cluster file.`);
   }
   if (to !== undefined) await replacePrivateFile(resolve(context.cwd, to), report.text);

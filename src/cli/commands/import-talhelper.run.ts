@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { otherWayFor } from '../../app/import/folder.ts';
-import { imageWords } from '../../app/import/image-words.ts';
+import { suggestImporter } from '../../app/import/folder.ts';
+import { importedImageKeys } from '../../app/import/image-words.ts';
 import { plannedInstaller } from '../../app/import/planned-installer.ts';
 import { checkedFile, comparison } from '../../app/import/report.ts';
 import { findSchematics } from '../../app/import/schematics.ts';
@@ -27,7 +27,7 @@ import { samplesFor } from '../../spec/node-features.ts';
 import { VARIABLES } from '../../spec/patch-variables.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
-import { endImport, homeOf, importTools, reportImport } from './import-output.ts';
+import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
 import type { ImportTalhelperFlags } from './import.ts';
 
 export async function runImportTalhelper(
@@ -39,7 +39,7 @@ export async function runImportTalhelper(
   const folder = dirname(file);
   const project = await openProject(this, flags, file);
   const bundle = await bundleOf(this, { project, folder });
-  const home = homeOf(this, flags, folder);
+  const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);
   const found = await findSchematics(
     withValues(project, () => installersOf(project, bundle)),
@@ -52,7 +52,7 @@ export async function runImportTalhelper(
     importTalhelper(project, {
       bundle,
       installerOf: plannedInstaller,
-      imageOf: (machine) => imageWords(machine, found.schematics),
+      imageOf: (machine) => importedImageKeys(machine, found.schematics),
       relocated: (name) => pathFrom(home, resolve(folder, name)),
     }),
   );
@@ -114,7 +114,7 @@ function talconfigOf(context: IchorContext, path: string): string {
   const found = ['talconfig.yaml', 'talconfig.yml'].map((name) => join(full, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no talconfig.yaml in ${path}`, {
-    hint: otherWayFor(full, 'talhelper') ?? 'Name its folder, or the file itself.',
+    hint: suggestImporter(full, 'talhelper') ?? 'Name its folder, or the file itself.',
   });
 }
 

@@ -4,14 +4,21 @@ import { readTopf, topfFileOf } from '../../app/import/topf.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { IchorContext } from '../context.ts';
 import { namedFileOf } from '../output.ts';
-import { endImport, homeOf, importTools, refuseExisting, refuseSecrets, reportImport } from './import-output.ts';
+import {
+  endImport,
+  clusterFileFolder,
+  importTools,
+  refuseExisting,
+  refuseSecrets,
+  reportImport,
+} from './import-output.ts';
 import { canEncrypt, VARIABLES_FILE, writeVariables } from './import-secret-files.ts';
 import type { ImportTopfFlags } from './import.ts';
 
 export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, path: string = '.'): Promise<void> {
   const file = topfFileOf(resolve(this.cwd, path), path);
   refuseExisting(this, flags);
-  const home = homeOf(this, flags, dirname(file));
+  const home = clusterFileFolder(this, flags, dirname(file));
   const target = { file: relative(this.cwd, resolve(home, VARIABLES_FILE)), age: flags.age };
   // Write no variables file if the cluster file is only printed.
   const variables =

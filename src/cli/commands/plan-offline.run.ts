@@ -22,7 +22,7 @@ import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts
 import { asIfRunning } from '../../observe/observer/as-if-running.ts';
 import { offlineDigest, withOfflineAddons } from '../../observe/observer/offline-addons.ts';
 import { withNodesOf, type SeenCluster } from '../../observe/observer/offline-nodes.ts';
-import { comparedAnew } from '../../observe/observer/offline.ts';
+import { recompareConfigs } from '../../observe/observer/offline.ts';
 import { asConfigured } from '../../render/configured.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { LoadResult } from '../../spec/load.ts';
@@ -31,7 +31,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
-import { tellPlan } from './plan.run.ts';
+import { printPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
 
 const NOT_LOOKED_AT = {
@@ -58,7 +58,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
       : await earlierRevision(context, flags, { cluster, bundle });
   const matched = withNodesOf(cluster, seen);
   const addons = withOfflineAddons(cluster, matched.observation, seen.addons);
-  const observation = await comparedAnew(addons.observation, matched, {
+  const observation = await recompareConfigs(addons.observation, matched, {
     rendered,
     digest,
     areWhole: flags.since !== undefined,
@@ -81,7 +81,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const plan = isDisruptive ? { ...part, findings: [...part.findings, NOT_LOOKED_AT] } : part;
   const places = selected.flatMap(({ name }) => secretPlaces(redactedConfig(rendered.get(name)?.config ?? '')));
   const notCompared = [...new Set(places), ...addons.notCompared];
-  tellPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
+  printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
 }
 
 function refuseFlags({ observation, since, out, prune }: PlanFlags): void {

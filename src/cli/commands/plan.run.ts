@@ -15,7 +15,7 @@ import { sayOtherRun } from '../cluster/other-run.ts';
 import { planText, sayFindings } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { dataColours, jsonValue, print, printJson, printProse, say, talkColours } from '../output.ts';
+import { stdoutColours, jsonValue, print, printJson, printProse, say, stderrColours } from '../output.ts';
 import { renderDisks } from '../terminal/disks.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
@@ -55,7 +55,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     if (flags.out !== undefined)
       await replaceFile(resolve(context.cwd, flags.out), `${JSON.stringify(plan, jsonValue, 2)}\n`);
     await sayOtherRun(context, lifecycle);
-    tellPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
+    printPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
   } finally {
     await lifecycle.close();
   }
@@ -72,11 +72,11 @@ export interface MadePlan {
 }
 
 /** Prints the plan, and exits with the matching code. */
-export function tellPlan(context: IchorContext, flags: PlanFlags, made: MadePlan): void {
+export function printPlan(context: IchorContext, flags: PlanFlags, made: MadePlan): void {
   const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared } = made;
   if (output === 'text') sayFindings(context, made);
-  else if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, talkColours(context)));
+  else if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, stderrColours(context)));
   const images = imageDifferences(cluster, selected, observation);
   const describe = (step: Step): string => kindOf(step).describe(step);
   const left = notCompared === undefined || notCompared.length === 0 ? [] : [notComparedText(notCompared)];
@@ -84,7 +84,7 @@ export function tellPlan(context: IchorContext, flags: PlanFlags, made: MadePlan
     printJson(context, { plan, images, secrets, ...(notCompared === undefined ? {} : { notCompared }) });
   else if (output === 'markdown') print(context, [renderPlanMarkdown(plan, describe), ...left].join('\n\n'));
   else {
-    const colours = dataColours(context);
+    const colours = stdoutColours(context);
     const parts = [
       planText(context, context.process.stdout, flags, { ...made, isPartial: selected.length < cluster.nodes.length }),
       renderDisks(selected, { observation, plan, isBrief: !verbose }, colours) ?? [],

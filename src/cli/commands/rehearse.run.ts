@@ -15,18 +15,18 @@ import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { published } from '../../observe/inventory/published.ts';
 import { asConfigured, configOf } from '../../render/configured.ts';
 import { createSimFactories } from '../../sim/factory/factories.ts';
-import { twinOf } from '../../sim/proxmox/from-cluster.ts';
+import { simulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import { awaitBoot } from '../../sim/settle.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { startsItself } from '../../spec/power.ts';
+import { canPowerOnUnattended } from '../../spec/power.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
 import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
-import { planShower } from '../cluster/show-plan.ts';
+import { createPlanPrinter } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { columnsOf, dataColours, jsonValue, printProse, say, talkColours } from '../output.ts';
+import { columnsOf, stdoutColours, jsonValue, printProse, say, stderrColours } from '../output.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { renderStatus } from '../terminal/status.ts';
 import { simulatedSurroundings } from '../world.ts';
@@ -42,7 +42,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   const factories = createSimFactories(wallClock);
   rememberNamed(cluster, factories);
   const simulator = await runSimulator({
-    ...twinOf(cluster, {
+    ...simulatedInfrastructure(cluster, {
       seed: flags.seed,
       imageOf: (node) => imageOf(cluster, node),
       installOf: (node) => configOf(cluster, node)?.install,
@@ -76,7 +76,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
         if (!context.signal.aborted) throw reason;
       });
       const exit = await bringUp(context, flags, stage);
-      sayWhatWasNot(context, cluster);
+      reportNotRehearsed(context, cluster);
       return exit;
     };
     const exit =
@@ -100,7 +100,7 @@ interface Stage {
 }
 
 /** Timeout for pods to start after the CNI is installed. */
-const CNI_PATIENCE_MS = 5 * 60_000;
+const CNI_TIMEOUT_MS = 5 * 60_000;
 
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage): Promise<number> {
   const { cluster, worldFile, clock, bundle } = stage;
@@ -128,7 +128,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
       context.signal,
     );
     view.close();
-    const colours = talkColours(context);
+    const colours = stderrColours(context);
     if (flags.output === 'text') {
       say(
         context,
@@ -151,7 +151,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
           cluster,
           observation,
           conditions,
-          colours: dataColours(context),
+          colours: stdoutColours(context),
           columns: columnsOf(context.process.stdout),
         }),
       );
@@ -170,7 +170,7 @@ function showPlans(
   cluster: Cluster,
   view: RunView,
 ): NonNullable<RunRequest['onPlan']> {
-  const show = planShower(context, flags);
+  const show = createPlanPrinter(context, flags);
   return (plan, note, observation) => {
     if (flags.output !== 'text') return;
     const release = view.hold();
@@ -211,7 +211,7 @@ async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: St
     'The spec says `cni: none`: a CNI is now put on the simulated machines from outside, as you or GitOps would.\n',
   );
   installCni();
-  const deadline = monotonic(clock) + CNI_PATIENCE_MS;
+  const deadline = monotonic(clock) + CNI_TIMEOUT_MS;
   while (monotonic(clock) < deadline && (await isWaiting())) await sleep(clock, 2_000, context.signal);
 }
 
@@ -238,7 +238,7 @@ function startedByIchor({ nodes }: Cluster): readonly string[] {
     const { wol, shelly, tasmota, ...others } = power;
     // The outlets are on, so only a plug with a meter knows that its machine is off.
     const byPlug = [shelly, tasmota].some((plug) => plug?.acRestore === true && plug.minWatts !== undefined);
-    return byPlug || (wol !== undefined && identity.macs.length > 0) || startsItself(others);
+    return byPlug || (wol !== undefined && identity.macs.length > 0) || canPowerOnUnattended(others);
   };
   return nodes.filter(starts).map(({ name }) => name);
 }
@@ -248,7 +248,7 @@ function poweredText(cluster: Cluster): string {
   return length === 0 ? '' : `; ${length} of them are off at first, with simulated power control`;
 }
 
-function sayWhatWasNot(context: IchorContext, cluster: Cluster): void {
+function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   const left = [
     'firmware and boot media',
     'image downloads',

@@ -9,7 +9,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { errorsIn, holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
-import { say, talkColours } from '../output.ts';
+import { say, stderrColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import type { RemoveFlags } from './remove.ts';
 
@@ -20,11 +20,16 @@ export async function runRemove(this: IchorContext, flags: RemoveFlags, node: st
     cluster,
   });
   const isNamed = cluster.nodes.some(({ name }) => name === node);
-  if (isNamed && !flags.dryRun) await leaveFile(context, flags, cluster, node);
+  if (isNamed && !flags.dryRun) await removeFromFile(context, flags, cluster, node);
 }
 
 /** Removes the node from the file, or reminds the user to. Otherwise the next `ichor apply` would add it again. */
-async function leaveFile(context: IchorContext, { edit }: RemoveFlags, cluster: Cluster, node: string): Promise<void> {
+async function removeFromFile(
+  context: IchorContext,
+  { edit }: RemoveFlags,
+  cluster: Cluster,
+  node: string,
+): Promise<void> {
   const where = cluster.originOf(['nodes', node])?.where;
   const place = where === undefined ? cluster.file : `${where.file}:${where.line}`;
   if (!edit) {
@@ -42,5 +47,5 @@ async function leaveFile(context: IchorContext, { edit }: RemoveFlags, cluster: 
   // A feature or a patch may still name the node.
   if (!hasErrors(findings)) return;
   say(context, `The file still needs ${node} elsewhere. Correct this by hand before the next command:`);
-  say(context, renderShortFindings(errorsIn(findings), talkColours(context)));
+  say(context, renderShortFindings(errorsIn(findings), stderrColours(context)));
 }

@@ -20,7 +20,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const armed = flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm));
   const listen = listenAddress(flags.listen);
-  const called = calledHost(flags, listen.host);
+  const called = advertisedHost(flags, listen.host);
   const clock = wallClock;
   const running = await startConfigServer(host, {
     source,
@@ -52,7 +52,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
 }
 
 /** The host name or address that the server's certificate must cover. */
-function calledHost({ url, insecureHttp }: ServeConfigFlags, listening: string): string {
+function advertisedHost({ url, insecureHttp }: ServeConfigFlags, listening: string): string {
   if (url === undefined) {
     if (listening !== '0.0.0.0' && listening !== '::') return listening;
     throw new IchorError('invalid-input', `--listen ${listening} does not say how the machines reach this server`, {

@@ -13,10 +13,10 @@ import { parseConfigOrder } from '../terminal/config-orders.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
 /** Executes an input line, and returns the reply to print, if any. */
-type Obey = (line: string) => Promise<string | undefined>;
+type CommandHandler = (line: string) => Promise<string | undefined>;
 
 /** Reads commands until stopped. They run in order, so `boot` can cancel a `reinstall` that is still being checked. */
-export function listenToTerminal(context: IchorContext, obey: Obey): void {
+export function listenToTerminal(context: IchorContext, obey: CommandHandler): void {
   const lines = createInterface({ input: process.stdin });
   let previous: Promise<unknown> = Promise.resolve();
   lines.on('line', (line) => {
@@ -33,7 +33,7 @@ export function listenToTerminal(context: IchorContext, obey: Obey): void {
   else context.signal.addEventListener('abort', () => lines.close(), { once: true });
 }
 
-export function configOrders(server: ConfigServer, source: ClusterSource, armMs: number): Obey {
+export function configOrders(server: ConfigServer, source: ClusterSource, armMs: number): CommandHandler {
   return async (line) => {
     const order = parseConfigOrder(line);
     switch (order.kind) {
@@ -53,7 +53,7 @@ export function configOrders(server: ConfigServer, source: ClusterSource, armMs:
   };
 }
 
-export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs: number): Obey {
+export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs: number): CommandHandler {
   const { orders, configServer } = netboot;
   return async (line) => {
     const [word = '', ...names] = line.trim().split(/[\s,]+/);

@@ -9,12 +9,12 @@ import { runControl } from '../../sim/control.ts';
 import type { MachineDefinition } from '../../sim/definition.ts';
 import { parseFaultScript } from '../../sim/fault-script.ts';
 import type { FaultScript } from '../../sim/faults.ts';
-import { withHoldings } from '../../sim/holdings.ts';
+import { withInitialDiskContents } from '../../sim/holdings.ts';
 import { DEFAULT_LATENCIES, parseLatencies, type Latencies } from '../../sim/latencies.ts';
 import type { ImageContent } from '../../sim/machine/turn.ts';
 import type { ProxmoxDefinition } from '../../sim/proxmox/definition.ts';
 import { createSimFactories, type SimFactories } from '../../sim/factory/factories.ts';
-import { twinOf } from '../../sim/proxmox/from-cluster.ts';
+import { simulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import type { MachineSummary, Simulation } from '../../sim/simulation.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -51,7 +51,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
   const factories = createSimFactories(wallClock);
   rememberNamed(cluster, factories);
   const commandLine = flags.kernelArgs?.split(/\s+/).filter((argument) => argument !== '');
-  const { machines: made, proxmox } = twinOf(cluster, {
+  const { machines: made, proxmox } = simulatedInfrastructure(cluster, {
     seed: flags.seed,
     imageOf: (node) => imageOf(cluster, node),
     installOf: (node) => configOf(cluster, node)?.install,
@@ -66,7 +66,10 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     ...(netboot !== undefined && { bootOrder: ['network', 'disk'] as const }),
   }));
   const simulator = await runSimulator({
-    machines: flags.holds === undefined ? machines : await usedBefore(this, { cluster, machines, holds: flags.holds }),
+    machines:
+      flags.holds === undefined
+        ? machines
+        : await withExistingDiskData(this, { cluster, machines, holds: flags.holds }),
     proxmox,
     wiring: cluster.nodes,
     speed: flags.speed,
@@ -157,11 +160,12 @@ interface Used {
 }
 
 /** Puts the `--holds` data on the disks. A `talos` disk gets this file's config with throwaway keys, so it looks like another cluster's. */
-async function usedBefore(
+async function withExistingDiskData(
   context: IchorContext,
   { cluster, machines, holds }: Used,
 ): Promise<readonly MachineDefinition[]> {
-  if (!holds.some((holding) => holding.endsWith('=talos'))) return withHoldings(machines, holds, () => undefined);
+  if (!holds.some((holding) => holding.endsWith('=talos')))
+    return withInitialDiskContents(machines, holds, () => undefined);
   const { talos } = cluster;
   const bundle = await generateBundle({
     talos,
@@ -170,7 +174,7 @@ async function usedBefore(
     serviceAccountKey: 'ecdsa-p256',
   });
   const configs = renderAll(cluster, { bundle, features: sampleFeatures(context, cluster).features });
-  return withHoldings(machines, holds, (machine) => configs.get(machine)?.config);
+  return withInitialDiskContents(machines, holds, (machine) => configs.get(machine)?.config);
 }
 
 /** Handles control commands from stdin, and reports each call that a fault affects. The simulation continues after EOF. */

@@ -9,7 +9,7 @@ import { requireCluster } from '../cluster-file.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
-import { columnsOf, dataColours, jsonValue, printProse, printJson } from '../output.ts';
+import { columnsOf, stdoutColours, jsonValue, printProse, printJson } from '../output.ts';
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
@@ -94,7 +94,7 @@ async function show(
     else printJson(context, shown);
   } else {
     if (flags.watch && context.process.stdout.isTTY === true) context.process.stdout.write('\u001b[H\u001b[2J');
-    const colours = dataColours(context);
+    const colours = stdoutColours(context);
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
     printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
     if (isHealthy({ conditions, causes })) printProse(context, colours.dim(ONLY_THE_DOCTOR));

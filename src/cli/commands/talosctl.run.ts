@@ -1,5 +1,5 @@
 import { issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
-import { openWay } from '../../app/nodes/access.ts';
+import { openAccess } from '../../app/nodes/access.ts';
 import { openNode } from '../../app/nodes/open-node.ts';
 import { findNode, selectNodes } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -34,7 +34,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   await refuseWhileTrying(this, { bundle, surroundings, node, address });
   for (const other of nodesNamedIn(args, cluster)) await refuseWhileTrying(this, { bundle, surroundings, ...other });
   // Reach a control plane directly, and a worker through the control planes, which forward calls.
-  const endpoints = spec?.role === 'controlplane' ? [address] : planesOf(cluster);
+  const endpoints = spec?.role === 'controlplane' ? [address] : controlPlaneIps(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
   const context = await createTalosContext(bundle, { ...briefLifetime(this), endpoints, nodes: [address] });
   await runRealProgram(withForcedProxy(this), {
@@ -66,7 +66,7 @@ function withForcedProxy(context: IchorContext): IchorContext {
   return { ...context, env: { ...context.env, ...proxy } };
 }
 
-interface AskedPlace {
+interface NodeTarget {
   readonly bundle: SecretsBundle;
   readonly surroundings: Surroundings;
   readonly node: string;
@@ -79,7 +79,7 @@ interface AskedPlace {
  */
 async function refuseWhileTrying(
   context: IchorContext,
-  { bundle, surroundings: { clock, dialer }, node, address }: AskedPlace,
+  { bundle, surroundings: { clock, dialer }, node, address }: NodeTarget,
 ): Promise<void> {
   const { talos } = await issueCredentials(bundle, context);
   const session = createTalosConnector({ clock, dialer }).secure({ node, host: address, port: TALOS_API_PORT }, talos);
@@ -99,7 +99,7 @@ async function findAddress(
   parts: { readonly cluster: Cluster; readonly bundle: SecretsBundle; readonly surroundings: Surroundings },
   node: string,
 ): Promise<string> {
-  const { way } = await openWay(context, parts);
+  const { way } = await openAccess(context, parts);
   const reach = new Reach(way);
   try {
     return (await openNode(reach, parts.cluster, node, context.signal)).reached.address;
@@ -117,13 +117,13 @@ async function findServer(
   const probe = createTcpProbe(surroundings.dialer, surroundings.clock);
   const isThere = isAtItsAddress(surroundings, endpoint.host, endpoint.port);
   if (isThere && (await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
-  const hosts = planesOf({ ...cluster, endpoint });
+  const hosts = controlPlaneIps({ ...cluster, endpoint });
   const states = await Promise.all(hosts.map((host) => probe.look(host, KUBERNETES_API_PORT, signal)));
   const host = hosts[states.indexOf('open')];
   if (host === undefined) return endpoint;
   return { url: `https://${socketKey(host, KUBERNETES_API_PORT)}`, host, port: KUBERNETES_API_PORT };
 }
 
-function planesOf(cluster: Cluster): readonly string[] {
+function controlPlaneIps(cluster: Cluster): readonly string[] {
   return controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
 }

@@ -37,7 +37,7 @@ export async function reviewCluster(interview: Interview, proposal: ClusterPropo
   const reviewed = { ...proposal, name, nodes, gateway: gateway || undefined, nameservers: listOf(nameservers) };
   const question = 'VIP for the Kubernetes API. It must lie outside your DHCP pool; leave it empty for none';
   const vip = await askAddress(interview, question, {
-    proposed: proposal.vip ?? (await silentVip(interview, reviewed)),
+    proposed: proposal.vip ?? (await findUnusedVip(interview, reviewed)),
     exempt: '',
   });
   return { ...reviewed, vip: vip || undefined };
@@ -109,7 +109,7 @@ async function askAddress(
 }
 
 /** Proposes an unused address as the VIP. Empty if there is only one control plane or no free candidate. */
-async function silentVip({ isInUse }: Interview, proposal: ClusterProposal): Promise<string> {
+async function findUnusedVip({ isInUse }: Interview, proposal: ClusterProposal): Promise<string> {
   if (proposal.nodes.filter(({ role }) => role === 'controlplane').length < 2) return '';
   for (const ip of vipCandidates(proposal)) if (!(await isInUse(ip))) return ip;
   return '';

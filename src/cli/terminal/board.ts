@@ -2,7 +2,7 @@
 import { renderDuration, roughDuration } from '../../base/duration.ts';
 import type { Colours } from '../output.ts';
 import { nodeNames } from '../../base/node-names.ts';
-import { alike, boardRows, RANKS, type BoardRow } from '../../app/views/run-rows.ts';
+import { mergeSimilarRows, boardRows, RANKS, type BoardRow } from '../../app/views/run-rows.ts';
 import type { Progress } from '../../app/views/progress.ts';
 import { breakWords } from './rows.ts';
 import { safeText } from './safe-text.ts';
@@ -18,7 +18,7 @@ export interface View {
 /** `59 min 59 s` and the gap before it. */
 const CLOCK_WIDTH = 13;
 /** The minimum text width. Below it, elapsed times are hidden. */
-const LEAST_TEXT = 20;
+const MIN_TEXT_WIDTH = 20;
 
 /** The result always fits the terminal, since a line that wraps or scrolls would survive the next redraw. */
 export function renderBoard(progress: Progress, view: View): readonly string[] {
@@ -28,7 +28,7 @@ export function renderBoard(progress: Progress, view: View): readonly string[] {
   const rows = boardRows(progress, view.now);
   const each = layOut(rows, view).flat();
   if (each.length <= room) return [...each, footer];
-  const ranked = alike(rows).toSorted((left, right) => RANKS[left.state] - RANKS[right.state]);
+  const ranked = mergeSimilarRows(rows).toSorted((left, right) => RANKS[left.state] - RANKS[right.state]);
   const blocks = layOut(ranked, view);
   if (blocks.flat().length <= room) return [...blocks.flat(), footer];
   let count = 1;
@@ -58,7 +58,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   const nameWidth = Math.min(Math.max(0, ...labels.map(({ length }) => length)), Math.floor(columns / 3));
   // The mark, two gaps, and a column that stays free: terminals wrap at the last one.
   const left = columns - nameWidth - 5;
-  const hasClocks = left - CLOCK_WIDTH >= LEAST_TEXT;
+  const hasClocks = left - CLOCK_WIDTH >= MIN_TEXT_WIDTH;
   const room = hasClocks ? left - CLOCK_WIDTH : left;
   return rows.map(({ state, text, ms }, index) => {
     const [names, texts] = [fitted(labels[index] ?? '', nameWidth), fitted(text, room)];

@@ -14,13 +14,15 @@ export function renderBoots(timelines: Timelines, now: number): string | undefin
       nameOfMachine(timeline),
       clockTime(first.time),
       clockTime(last.time),
-      stuck === undefined ? BOOT_TEXTS[last.step] : `${BOOT_TEXTS[last.step]}, and stops there${see(stuck.symptom)}`,
+      stuck === undefined
+        ? BOOT_TEXTS[last.step]
+        : `${BOOT_TEXTS[last.step]}, and stops there${symptomHint(stuck.symptom)}`,
     ];
   });
   return rows.length === 0 ? undefined : renderTable(['MACHINE', 'STARTED', 'SINCE', 'NETWORK BOOT'], rows);
 }
 
-export function see(symptom: string | undefined): string {
+export function symptomHint(symptom: string | undefined): string {
   return symptom === undefined ? '' : ` (\`ichor doctor netboot ${symptom}\` says why that happens)`;
 }
 

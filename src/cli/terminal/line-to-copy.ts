@@ -1,7 +1,7 @@
 /** Builds the command that a dry run suggests for running its plan. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { wordsFor, type Plan } from '../../lifecycle/core/index.ts';
+import { consentTokens, type Plan } from '../../lifecycle/core/index.ts';
 import { findingsBeside } from './plan.ts';
 
 /**
@@ -15,11 +15,11 @@ export function renderLineToCopy(words: readonly string[], plan: Plan): string |
   const line = [
     ...words.slice(0, end).filter((word) => !/^(--dry-run|--dryRun|--yes|-y)(=|$)/.test(word)),
     '--yes',
-    ...(missing.length === 0 ? [] : ['--confirm', wordsFor(missing).join(',')]),
+    ...(missing.length === 0 ? [] : ['--confirm', consentTokens(missing).join(',')]),
     ...words.slice(end),
   ];
   const hints = [...groupBy(missing, ({ hint }) => hint)].flatMap(([hint, alike]) =>
-    hint === undefined ? [] : `Note on ${wordsFor(alike).join(', ')}: ${hint}`,
+    hint === undefined ? [] : `Note on ${consentTokens(alike).join(', ')}: ${hint}`,
   );
   return [...hints, 'To run this plan without questions:', `  ichor ${line.map(shellWord).join(' ')}`].join('\n');
 }

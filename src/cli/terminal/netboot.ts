@@ -1,5 +1,5 @@
 /** The events of the boot server, as lines for a person. */
-import type { NetbootIntroduction } from '../../app/netboot/netboot.ts';
+import type { NetbootSummary } from '../../app/netboot/netboot.ts';
 import { decimalSize } from '../../base/byte-size.ts';
 import type { NetbootEvent, Subject } from '../../netboot/boot/event.ts';
 import { isDiskFile } from '../../netboot/dhcp/answer.ts';
@@ -7,7 +7,7 @@ import { problemOfOffer } from '../../netboot/doctor/other-offers.ts';
 import { describeRemote } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
 import type { DescribedMachine } from '../../netboot/http/boot-listener.ts';
-import { see } from './boots.ts';
+import { symptomHint } from './boots.ts';
 
 export function renderNetbootEvent(event: NetbootEvent): string {
   return `[${timeOfDay.format(event.time)}] ${describe(event)}`;
@@ -35,7 +35,7 @@ function describe(event: NetbootEvent): string {
     case 'stage':
       return `${nameOf(event)}: ${STAGES[event.stage]}`;
     case 'stuck':
-      return `${nameOf(event)} stops: ${event.why}${see(event.symptom)}`;
+      return `${nameOf(event)} stops: ${event.why}${symptomHint(event.symptom)}`;
     case 'problem':
       return `warning: ${event.why}`;
   }
@@ -85,7 +85,7 @@ function shortName(file: string): string {
 }
 
 /** The startup summary: the server's addresses, the machines it serves, and any problems. */
-export function introduceNetboot(introduction: NetbootIntroduction): readonly string[] {
+export function introduceNetboot(introduction: NetbootSummary): readonly string[] {
   const { address, http, nodes, left, unknown, binaries } = introduction;
   const others =
     unknown === 'hold'
@@ -95,7 +95,7 @@ export function introduceNetboot(introduction: NetbootIntroduction): readonly st
     `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C ends it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be told from others`),
-    ...describeOthers(introduction),
+    ...describeDhcpSetup(introduction),
     ...introduction.remote.map(
       (one) =>
         `${describeRemote(one)}, another network: machines there come here only by a DHCP relay, or if their router names ${address} as next-server.`,
@@ -116,7 +116,7 @@ const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
 
 const NOT_ASKED = 'Ichor could not check for a DHCP server: another program has UDP port 68, or Ichor may not open it.';
 
-function describeOthers(introduction: NetbootIntroduction): readonly string[] {
+function describeDhcpSetup(introduction: NetbootSummary): readonly string[] {
   const { others, hearsBroadcasts, address, http, range, nodes, remote } = introduction;
   if (range !== undefined)
     return [

@@ -1,5 +1,5 @@
 /** Formats the `ichor outdated` table, with notes on held-back versions and the age of the release data. */
-import type { Knowledge } from '../../app/outdated/knowledge.ts';
+import type { ReleaseProvenance } from '../../app/outdated/knowledge.ts';
 import { compare, isExact, type Update } from '../../app/outdated/updates.ts';
 import type { WrittenVersion } from '../../app/outdated/write-versions.ts';
 import { counted } from '../../base/plural.ts';
@@ -13,7 +13,7 @@ export interface OutdatedRow extends Update {
   readonly file: string | undefined;
   readonly isOutdated: boolean;
   readonly notWritable: string | undefined;
-  readonly knowledge: Knowledge;
+  readonly knowledge: ReleaseProvenance;
 }
 
 interface OutdatedReport {

@@ -1,11 +1,11 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
 import { goalOf, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
 import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import type { PlanScene } from '../../app/views/plan-scene.ts';
+import type { PlanViewInput } from '../../app/views/plan-scene.ts';
 import type { Colours } from '../output.ts';
 import { renderRows } from './rows.ts';
 
-export interface PlanScreen extends PlanScene {
+export interface PlanScreen extends PlanViewInput {
   readonly colours: Colours;
   /** Undefined if the output is not a terminal. */
   readonly columns?: number | undefined;

@@ -1,5 +1,5 @@
 /** Renders a plan for approval: its changes, risks and duration. */
-import { nothingText } from '../../app/views/plan-outcomes.ts';
+import { emptyPlanText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
 import { sizeOf } from '../../app/views/plan-scene.ts';
 import { roughDuration } from '../../base/duration.ts';
@@ -17,7 +17,7 @@ export function renderPlan(scene: PlanScreen): string {
   const checked = renderWarningCount(warnings);
   const parts =
     plan.steps.length === 0
-      ? [...(pending.length > 0 ? pending : [nothingText(scene)]), ...renderHarmless(scene), ...checked]
+      ? [...(pending.length > 0 ? pending : [emptyPlanText(scene)]), ...renderHarmless(scene), ...checked]
       : [
           renderHeadline(scene),
           ...(isVerbose === true ? renderSteps(scene) : [renderOutcomes(scene).join('\n')]),

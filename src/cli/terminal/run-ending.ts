@@ -1,5 +1,5 @@
 /** Formats a run's result: the cluster's state, saved files and the next command. */
-import { isRight } from '../../app/views/conditions.ts';
+import { isPassedOrSkipped } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
 import { outcomeOf, type RunResult } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -18,7 +18,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const { exit, message, hint, conditions, saved = [] } = result;
   const { colours, nodes } = view;
   // Skip a failed condition that the result message already quotes.
-  const others = conditions.filter((condition) => isRight(condition) || !message.includes(condition.message));
+  const others = conditions.filter((condition) => isPassedOrSkipped(condition) || !message.includes(condition.message));
   const word =
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
   // After a failure the doctor has printed the causes.

@@ -1,14 +1,14 @@
 /** Formats a run as log lines: one per change, plus a heartbeat every minute. `--verbose` logs every event. */
 import { CLUSTER_ROW, withoutPrefix, type Progress } from '../../app/views/progress.ts';
 import { describeEvent, isChange } from '../../app/views/run-events.ts';
-import { alike, boardRows } from '../../app/views/run-rows.ts';
+import { mergeSimilarRows, boardRows } from '../../app/views/run-rows.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import type { RunEvent } from '../../lifecycle/core/index.ts';
 
 export const HEARTBEAT_MS = 60_000;
 /** The maximum number of waits in a heartbeat, longest first. */
-const MOST_WAITS = 3;
+const MAX_WAITS = 3;
 
 /** Returns undefined if the event is not logged. `progress` must already include the event. */
 export function renderEventLine(event: RunEvent, progress: Progress, isVerbose = false): string | undefined {
@@ -21,15 +21,12 @@ export function renderEventLine(event: RunEvent, progress: Progress, isVerbose =
 
 /** One line for all nodes; undefined while nothing is under way. */
 export function renderHeartbeat(progress: Progress, now: number): string | undefined {
-  const waits = alike(boardRows(progress, now).filter(({ state }) => state === 'working'))
+  const waits = mergeSimilarRows(boardRows(progress, now).filter(({ state }) => state === 'working'))
     .toSorted((left, right) => (right.ms ?? 0) - (left.ms ?? 0))
     .map(({ names, text }) => ({ count: names.length, text: `${nodeNames(names)}: ${text}` }));
   if (waits.length === 0) return undefined;
-  const more = waits.slice(MOST_WAITS).reduce((sum, { count }) => sum + count, 0);
-  const texts = [
-    ...waits.slice(0, MOST_WAITS).map(({ text }) => text),
-    ...(more === 0 ? [] : [`${more} more at work`]),
-  ];
+  const more = waits.slice(MAX_WAITS).reduce((sum, { count }) => sum + count, 0);
+  const texts = [...waits.slice(0, MAX_WAITS).map(({ text }) => text), ...(more === 0 ? [] : [`${more} more at work`])];
   return `${stamp(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
 }
 

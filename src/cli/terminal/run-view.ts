@@ -4,7 +4,7 @@ import type { Clock } from '../../base/system.ts';
 import type { EventSink, RunEvent } from '../../lifecycle/core/index.ts';
 import { hasColour, type IchorContext } from '../context.ts';
 import type { OutputFormat } from '../flags.ts';
-import { jsonValue, say, talkColours } from '../output.ts';
+import { jsonValue, say, stderrColours } from '../output.ts';
 import { renderBoard } from './board.ts';
 import { HEARTBEAT_MS, isLasting, renderEventLine, renderHeartbeat } from './run-log.ts';
 import { safeJson, safeText } from './safe-text.ts';
@@ -30,7 +30,7 @@ export function createRunView(context: IchorContext, clock: Clock, { output, ver
   let progress = EMPTY_PROGRESS;
   let isOpen = true;
   let held: RunEvent[] | undefined;
-  const face = faceOf(context, { clock, now: () => progress }, { output, verbose });
+  const face = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
   const show = (event: RunEvent): void => {
     if (!isOpen) return;
     if (output !== 'json') progress = advance(progress, event);
@@ -63,17 +63,17 @@ interface Run {
 }
 
 /** One of the three renderers. `pause` suspends its timer-driven output. */
-type Face = Pick<RunView, 'sink' | 'close'> &
+type RunRenderer = Pick<RunView, 'sink' | 'close'> &
   Partial<Pick<RunView, 'say'>> & { readonly pause?: (isPaused: boolean) => void };
 
-function faceOf(context: IchorContext, run: Run, { output, verbose = false }: RunViewOptions): Face {
+function createRunRenderer(context: IchorContext, run: Run, { output, verbose = false }: RunViewOptions): RunRenderer {
   if (output === 'json') return createJsonView(context);
   const isLive = context.process.stderr.isTTY === true && context.env['TERM'] !== 'dumb' && !verbose;
   return isLive ? createLiveView(context, run) : createPlainView(context, run, verbose);
 }
 
 /** Coalesces calls within one event loop turn, since a hundred nodes emit hundreds of events at once. */
-function together(show: () => void): () => void {
+function oncePerTick(show: () => void): () => void {
   let isDue = false;
   return () => {
     if (isDue) return;
@@ -85,13 +85,13 @@ function together(show: () => void): () => void {
   };
 }
 
-function createJsonView(context: IchorContext): Face {
+function createJsonView(context: IchorContext): RunRenderer {
   let lines = '';
   const flush = (): void => {
     if (lines !== '') context.process.stdout.write(lines);
     lines = '';
   };
-  const flushSoon = together(flush);
+  const flushSoon = oncePerTick(flush);
   return {
     sink(event) {
       lines += `${safeJson(JSON.stringify(event, jsonValue))}\n`;
@@ -101,7 +101,7 @@ function createJsonView(context: IchorContext): Face {
   };
 }
 
-function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): Face {
+function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): RunRenderer {
   let cancel: (() => void) | undefined;
   let isPaused = false;
   const beat = (): void => {
@@ -120,9 +120,9 @@ function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: 
   };
 }
 
-function createLiveView(context: IchorContext, { now, clock }: Run): Face {
+function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer {
   const { stderr } = context.process;
-  const colours = talkColours(context);
+  const colours = stderrColours(context);
   let drawn = 0;
   let isPaused = false;
   let isOpen = true;
@@ -147,7 +147,7 @@ function createLiveView(context: IchorContext, { now, clock }: Run): Face {
   // Redraw in real time, even if a simulation runs faster.
   const ticker = setInterval(draw, 250);
   ticker.unref();
-  const drawSoon = together(() => {
+  const drawSoon = oncePerTick(() => {
     if (isOpen) draw();
   });
   return {

@@ -5,7 +5,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import { consoleUrl } from '../../providers/proxmox/console.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { consoleOf, DEFAULT_POWER, DEVICE_KINDS, startsItself } from '../../spec/power.ts';
+import { consoleOf, DEFAULT_POWER, DEVICE_KINDS, canPowerOnUnattended } from '../../spec/power.ts';
 
 type Row = readonly [label: string, value: string | undefined];
 
@@ -96,7 +96,7 @@ function mediaPart(cluster: Cluster, node: NodeSpec): readonly string[] {
 function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
   const power = node.power ?? DEFAULT_POWER;
   const { on, off, bootMenu } = power.manual === false ? {} : power.manual;
-  const isRemote = startsItself(power) || node.proxmox?.api !== undefined;
+  const isRemote = canPowerOnUnattended(power) || node.proxmox?.api !== undefined;
   const byHand = [
     off ?? 'hold its power button until it is off',
     `wait ${power.offMs / 1_000} seconds`,

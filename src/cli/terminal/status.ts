@@ -1,5 +1,5 @@
 /** Formats `ichor status`: a headline, a node table and one line per problem. */
-import { healthOf, nodeRows, type HealthScene, type Tone } from '../../app/views/health.ts';
+import { healthOf, nodeRows, type HealthViewInput, type Tone } from '../../app/views/health.ts';
 import { bothUnits } from '../../base/byte-size.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
@@ -8,7 +8,7 @@ import { textWidth } from './safe-text.ts';
 import { renderTable } from './table.ts';
 import { wrapText } from './wrap.ts';
 
-export interface StatusView extends HealthScene {
+export interface StatusView extends HealthViewInput {
   readonly colours: Colours;
   /** The nodes to list in the tables. Default: all. */
   readonly selected?: ReadonlySet<string>;

@@ -4,7 +4,7 @@ import { failed, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { controlPlaneNodes } from '../every-node.ts';
 import { CONTROL_PLANE_COMPONENTS } from './static-pods.ts';
-import { leftOpen, silentIn } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../part-verdict.ts';
 
 export const controlPlaneComponents: HealthCheck = {
   name: 'control-plane-components',
@@ -25,9 +25,9 @@ export const controlPlaneComponents: HealthCheck = {
       });
       const evidence = counts.map(({ component, ready }) => `${component}: ${ready} of ${wanted} ready`);
       const short = counts.find(({ ready }) => ready !== wanted);
-      const silent = silentIn(controlPlaneNodes(input));
+      const silent = unreachableNames(controlPlaneNodes(input));
       if (short !== undefined && counts.every(({ ready }) => ready <= wanted && ready >= wanted - silent.length))
-        return leftOpen(silent, wanted, evidence);
+        return undecided(silent, wanted, evidence);
       return short === undefined
         ? succeeded(`${wanted} of each`, evidence)
         : failed(`${short.component}: ${short.ready} of ${wanted} ready`, evidence);

@@ -2,7 +2,7 @@
 import { failed, skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { isTrue } from '../../kubernetes/port.ts';
-import { lackingOnSilent } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../part-verdict.ts';
 
 export const coreDns: HealthCheck = {
   name: 'coredns',
@@ -19,7 +19,7 @@ export const coreDns: HealthCheck = {
         return waiting(`it has 0 replicas: \`kubectl scale -n kube-system deployment ${dns.name} --replicas=2\``);
       const text = `${dns.ready} of ${dns.desired} ready`;
       if (dns.ready === dns.desired) return succeeded(text);
-      const open = dns.ready === 0 ? undefined : lackingOnSilent(input, dns.desired - dns.ready);
+      const open = dns.ready === 0 ? undefined : undecidedIfUnreachable(input, dns.desired - dns.ready);
       if (open !== undefined) return open;
       if (input.cluster.network.cni.kind !== 'none') return failed(text);
       const nodes = await session.nodes({ signal: input.signal });

@@ -21,8 +21,10 @@ export const diskPressure: HealthCheck = {
       const options = { signal: input.signal };
       // Call sequentially: a stage's conditions already run in parallel, and each concurrent call takes a connection.
       const nodes = await session.nodes(options);
-      const evictions = (await session.events({ kind: 'Node' }, options)).filter(isOfDisk);
-      const full = nodes.filter((node) => isPressed(node) || evictions.some(({ object }) => object.name === node.name));
+      const evictions = (await session.events({ kind: 'Node' }, options)).filter(isDiskEvent);
+      const full = nodes.filter(
+        (node) => hasDiskPressure(node) || evictions.some(({ object }) => object.name === node.name),
+      );
       if (full.length === 0) return succeeded(`${nodes.length} of ${nodes.length} nodes`);
       const pulls = await session.events({ reason: 'Pulling' }, options);
       const pulled = await session.events({ reason: 'Pulled' }, options);
@@ -33,28 +35,32 @@ export const diskPressure: HealthCheck = {
           return {
             node,
             evictions: evictions.filter(({ object }) => object.name === node.name),
-            pull: pulls.filter((pull) => pull.nodeName === node.name && isInVain(pull, pulled)).toSorted(byCount)[0],
+            pull: pulls
+              .filter((pull) => pull.nodeName === node.name && isFailingPull(pull, pulled))
+              .toSorted(byCount)[0],
             longhorn: longhorn.find(({ name }) => name === node.name),
             ...(ephemeralBytes === undefined ? {} : { ephemeralBytes }),
           };
         }),
       );
-      const worst = cases.toSorted((left, right) => Number(isPressed(right.node)) - Number(isPressed(left.node)));
+      const worst = cases.toSorted(
+        (left, right) => Number(hasDiskPressure(right.node)) - Number(hasDiskPressure(left.node)),
+      );
       const evidence = worst.flatMap(chainOf);
       const [first = ''] = worst.map(messageOf);
       const message = withMore(first, worst.length);
-      return worst.some(({ node }) => isPressed(node)) ? failed(message, evidence) : waiting(message, evidence);
+      return worst.some(({ node }) => hasDiskPressure(node)) ? failed(message, evidence) : waiting(message, evidence);
     }),
 };
 
 /** The kubelet also evicts under memory and PID pressure (pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/events). */
-function isOfDisk({ reason, message }: KubernetesEvent): boolean {
+function isDiskEvent({ reason, message }: KubernetesEvent): boolean {
   if (reason === 'EvictionThresholdMet') return /ephemeral-storage|inodes/.test(message);
   return reason === 'FreeDiskSpaceFailed' || reason === 'ImageGCFailed';
 }
 
 /** True if a repeated pull started more often than it finished. A crashing container also pulls repeatedly, but succeeds each time. */
-function isInVain(pull: KubernetesEvent, pulled: readonly KubernetesEvent[]): boolean {
+function isFailingPull(pull: KubernetesEvent, pulled: readonly KubernetesEvent[]): boolean {
   const ends = pulled.filter(
     ({ object, message }) =>
       object.name === pull.object.name && message.startsWith(`Successfully pulled image "${imageOf(pull)}"`),
@@ -75,7 +81,7 @@ interface FullNode {
   readonly ephemeralBytes?: bigint;
 }
 
-function isPressed(node: KubernetesNode): boolean {
+function hasDiskPressure(node: KubernetesNode): boolean {
   return isTrue(node.conditions, 'DiskPressure');
 }
 
@@ -93,7 +99,7 @@ async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<
 
 function messageOf(full: FullNode): string {
   const { node, pull, longhorn } = full;
-  const state = isPressed(node) ? 'has DiskPressure' : 'evicted within the last hour';
+  const state = hasDiskPressure(node) ? 'has DiskPressure' : 'evicted within the last hour';
   const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, begun ${pull.count} times`;
   const storage = unreadyDisks(longhorn).length === 0 ? '' : ', and Longhorn uses none of its disks';
   return `${node.name} ${state}${during}${storage}: ${remedyOf(full)}`;

@@ -3,7 +3,7 @@
  * this computer.
  */
 import { messageOf } from '../../base/errors.ts';
-import { BALANCER_HINT, balancerProblems, type BalancerLook } from '../../kubernetes/balancer-look.ts';
+import { BALANCER_HINT, balancerProblems, type BalancerReport } from '../../kubernetes/balancer-look.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
@@ -74,7 +74,7 @@ function failureOf(reason: unknown): ClientFailure {
 }
 
 /** Backends are read only in a thorough check. A run that polls for nodes only needs the balancer to answer. */
-function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerLook | undefined> {
+function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerReport | undefined> {
   const open = nodes.flatMap((node) => (node.kind === 'open' ? [[node.spec.name, node.address] as const] : []));
   return isThorough === true && readBalancer !== undefined ? readBalancer(new Map(open)) : Promise.resolve(undefined);
 }

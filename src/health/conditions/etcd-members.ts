@@ -18,7 +18,7 @@ import {
   type Verdict,
 } from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
-import { ALL_ANSWER, leftOpen, silentIn } from '../part-verdict.ts';
+import { ALL_ANSWER, undecided, unreachableNames } from '../part-verdict.ts';
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',
@@ -83,8 +83,8 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
       `member ${stranger.hostname || stranger.peerUrls.join(', ')} is not a control plane in the cluster file`,
       evidence,
     );
-  const silent = silentIn(planes);
-  if (silent.length > 0 && members.length <= planes.length) return leftOpen(silent, planes.length, evidence);
+  const silent = unreachableNames(planes);
+  if (silent.length > 0 && members.length <= planes.length) return undecided(silent, planes.length, evidence);
   if (members.length !== planes.length)
     return failed(`etcd has ${members.length} members, but the file has ${planes.length} control planes`, evidence);
   return succeeded(counted(members.length, 'voter'), evidence);

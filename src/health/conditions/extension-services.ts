@@ -8,9 +8,9 @@ import type { ServiceInfo } from '../../talos-api/port.ts';
 import type { HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { partVerdict } from '../part-verdict.ts';
-import type { LookedAtNodes } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/looked-at.ts';
 
-export function extensionServices(nodes: LookedAtNodes): HealthCheck {
+export function extensionServices(nodes: NodeReaders): HealthCheck {
   return {
     name: 'extension-services',
     title: 'services of extensions run',

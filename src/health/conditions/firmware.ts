@@ -7,9 +7,9 @@ import { findMissingFirmware, type MissingFirmware } from '../../catalog/firmwar
 import { skipped, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { partVerdict, withMore } from '../part-verdict.ts';
-import type { LookedAtNodes } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/looked-at.ts';
 
-export function firmware(nodes: LookedAtNodes): HealthCheck {
+export function firmware(nodes: NodeReaders): HealthCheck {
   return {
     name: 'firmware',
     title: 'no firmware is missing',

@@ -7,9 +7,9 @@ import type { BootedImage } from '../../talos-api/resources/extensions.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { partVerdict } from '../part-verdict.ts';
-import type { LookedAtNodes } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/looked-at.ts';
 
-export function imageContent(nodes: LookedAtNodes): HealthCheck {
+export function imageContent(nodes: NodeReaders): HealthCheck {
   return {
     name: 'image-content',
     title: 'nodes have the extensions of their image',

@@ -1,7 +1,7 @@
 /** kube-proxy, if installed, is ready on all its nodes. */
 import { failed, skipped, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { lackingOnSilent } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../part-verdict.ts';
 
 export const kubeProxy: HealthCheck = {
   name: 'kube-proxy',
@@ -17,6 +17,6 @@ export const kubeProxy: HealthCheck = {
       const text = `${proxy.ready} of ${proxy.desired} ready`;
       return proxy.ready === proxy.desired && proxy.desired > 0
         ? succeeded(text)
-        : (lackingOnSilent(input, proxy.desired - proxy.ready) ?? failed(text));
+        : (undecidedIfUnreachable(input, proxy.desired - proxy.ready) ?? failed(text));
     }),
 };

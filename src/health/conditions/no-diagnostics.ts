@@ -1,9 +1,9 @@
 /** No node reports a problem itself. This names the cause where other conditions only see its effects. */
-import { failed, failedForGood, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
+import { failed, failedPermanently, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
-import { leftOpen, silentIn } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../part-verdict.ts';
 
 export const noDiagnostics: HealthCheck = {
   name: 'no-diagnostics',
@@ -25,8 +25,8 @@ export const noDiagnostics: HealthCheck = {
       found.find(({ problem }) => problem.kind !== 'label');
     if (worst === undefined && unasked[0] !== undefined) return failed(unasked[0], evidence);
     const first = worst ?? found[0];
-    const silent = silentIn(input.nodes);
-    if (first === undefined && silent.length > 0) return leftOpen(silent, answers.length, evidence);
+    const silent = unreachableNames(input.nodes);
+    if (first === undefined && silent.length > 0) return undecided(silent, answers.length, evidence);
     return first === undefined
       ? succeeded(
           `${answers.length} of ${answers.length} nodes`,
@@ -46,6 +46,6 @@ function verdictOf({ node, problem }: Found, all: readonly Found[], evidence: re
   const alike = all.filter((other) => other.problem.message === problem.message).map((other) => other.node);
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');
   const more = all.length === alike.length ? '' : ` (and ${all.length - alike.length} more)`;
-  const verdict = problem.kind === 'label' ? waiting : problem.kind === 'etcd-alarm' ? failedForGood : failed;
+  const verdict = problem.kind === 'label' ? waiting : problem.kind === 'etcd-alarm' ? failedPermanently : failed;
   return { ...verdict(`${nodes}: ${problem.message}${more}`, evidence), hint: hintFor(node, problem) };
 }

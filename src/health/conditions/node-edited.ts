@@ -6,7 +6,7 @@ import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { describeDrift } from '../node-drift-text.ts';
-import { leftOpen, silentIn } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../part-verdict.ts';
 
 export const nodeEdited: HealthCheck = {
   name: 'node-edited',
@@ -35,8 +35,8 @@ export const nodeEdited: HealthCheck = {
           texts.length === 1 ? first.message : `${first.message} (and ${texts.length - 1} more)`,
           texts.map(({ message, hint }) => `${message}. ${hint}`),
         );
-      const silent = silentIn(input.nodes);
-      if (silent.length > 0) return leftOpen(silent, input.nodes.length, []);
+      const silent = unreachableNames(input.nodes);
+      if (silent.length > 0) return undecided(silent, input.nodes.length, []);
       return succeeded(counted(nodes.length, 'node'));
     }),
 };

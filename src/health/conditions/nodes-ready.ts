@@ -2,7 +2,7 @@
 import { isTrue, type KubernetesNode } from '../../kubernetes/port.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { leftOpen, silentIn } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../part-verdict.ts';
 
 export const nodesReady: HealthCheck = {
   name: 'nodes-ready',
@@ -11,14 +11,14 @@ export const nodesReady: HealthCheck = {
   check: (input) =>
     askKubernetes(input, async (session) => {
       const nodes = await session.nodes({ signal: input.signal });
-      const silent = silentIn(input.nodes);
+      const silent = unreachableNames(input.nodes);
       const all = nodes.filter((node) => !isTrue(node.conditions, 'Ready'));
       const unready = all.filter(({ name }) => !silent.includes(name));
       const evidence = nodes.map(
         (node) => `${node.name}: ${isTrue(node.conditions, 'Ready') ? 'Ready' : reasonOf(node)}`,
       );
       const [first] = unready;
-      if (first === undefined && all.length > 0) return leftOpen(silent, input.nodes.length, evidence);
+      if (first === undefined && all.length > 0) return undecided(silent, input.nodes.length, evidence);
       if (first === undefined)
         return nodes.length === 0
           ? failed('there are no Nodes')

@@ -2,8 +2,8 @@
 import { counted } from '../../base/plural.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { failed, failedForGood, succeeded, type HealthCheck } from '../check.ts';
-import { leftOpen, silentIn } from '../part-verdict.ts';
+import { failed, failedPermanently, succeeded, type HealthCheck } from '../check.ts';
+import { undecided, unreachableNames } from '../part-verdict.ts';
 
 export const nodesRegistered: HealthCheck = {
   name: 'nodes-registered',
@@ -17,14 +17,14 @@ export const nodesRegistered: HealthCheck = {
       const missing = input.cluster.nodes
         .filter((spec) => !nodes.some((node) => isOf(node.name, node.internalIps)(spec)))
         .map((spec) => spec.name);
-      const silent = silentIn(input.nodes);
+      const silent = unreachableNames(input.nodes);
       const late = missing.filter((name) => !silent.includes(name));
       if (late.length > 0) return failed(`not registered: ${late.join(', ')}`);
       const strangers = nodes
         .filter((node) => !input.cluster.nodes.some(isOf(node.name, node.internalIps)))
         .map((node) => node.name);
-      if (strangers.length > 0) return failedForGood(`not in the file: ${strangers.join(', ')}`, strangers);
-      if (missing.length > 0) return leftOpen(silent, input.nodes.length, []);
+      if (strangers.length > 0) return failedPermanently(`not in the file: ${strangers.join(', ')}`, strangers);
+      if (missing.length > 0) return undecided(silent, input.nodes.length, []);
       return succeeded(
         counted(nodes.length, 'node'),
         nodes.map((node) => `${node.name}: ${node.internalIps.join(', ')}`),

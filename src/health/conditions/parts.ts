@@ -7,7 +7,7 @@ import type { FeatureDefinition } from '../../catalog/features/feature.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { ConfigMap } from '../../kubernetes/port.ts';
 import type { HealthCheck, HealthInput } from '../check.ts';
-import { lookedAtNodes } from '../probes/looked-at.ts';
+import { createNodeReaders } from '../probes/looked-at.ts';
 import { extensionServices } from './extension-services.ts';
 import { firmware } from './firmware.ts';
 import { imageContent } from './image-content.ts';
@@ -15,7 +15,7 @@ import { promiseCheck, type ClusterFacts, type Promised } from './promises.ts';
 
 /** The checks share cached node reads, so build them anew for each health evaluation. */
 export function partChecks(input: HealthInput): readonly HealthCheck[] {
-  const nodes = lookedAtNodes(input.signal);
+  const nodes = createNodeReaders(input.signal);
   const cluster = clusterFacts(input);
   return [
     imageContent(nodes),

@@ -2,7 +2,7 @@
 import { networkAgents } from '../../kubernetes/addons/observe.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { lackingOnSilent } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../part-verdict.ts';
 
 export const podNetwork: HealthCheck = {
   name: 'pod-network',
@@ -19,7 +19,7 @@ export const podNetwork: HealthCheck = {
         return succeeded(`${agents.map(({ product }) => product).join(', ')} is ready`, evidence);
       const [, ready, wanted] = /^ready on (\d+) of (\d+) nodes/.exec(trouble.why ?? '') ?? [];
       return (
-        lackingOnSilent(input, Number(wanted) - Number(ready)) ??
+        undecidedIfUnreachable(input, Number(wanted) - Number(ready)) ??
         waiting(
           `${trouble.object}: ${trouble.why ?? 'not ready'} (\`kubectl get pods -A -o wide\` says where)`,
           evidence,

@@ -7,7 +7,7 @@ import {
   type NodeProbe,
   type Probe,
 } from '../../catalog/probes/probe.ts';
-import type { ConfigMap, KubernetesNode, ObjectPlace } from '../../kubernetes/port.ts';
+import type { ConfigMap, KubernetesNode, NamespacedName } from '../../kubernetes/port.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import {
   failed,
@@ -19,10 +19,10 @@ import {
   type Verdict,
 } from '../check.ts';
 import { unseen, type ProbeAnswer } from '../../observe/probes/answer.ts';
-import { KUBERNETES, leftOpen, withMore } from '../part-verdict.ts';
+import { KUBERNETES, undecided, withMore } from '../part-verdict.ts';
 import { askCluster } from '../probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
-import type { LookedAtNodes } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/looked-at.ts';
 
 export interface Promised {
   readonly kind: 'hardware' | 'feature';
@@ -39,7 +39,7 @@ interface Answered {
   readonly answer: ProbeAnswer;
 }
 
-export function promiseCheck(promised: Promised, nodes: LookedAtNodes, cluster: ClusterFacts): HealthCheck {
+export function promiseCheck(promised: Promised, nodes: NodeReaders, cluster: ClusterFacts): HealthCheck {
   return {
     name: `${promised.kind}-${promised.name}`,
     title: `${promised.kind} ${promised.name}`,
@@ -74,11 +74,11 @@ export interface ClusterFacts {
   /** The Node object of a node of the spec, or why there is none. */
   nodeOf(node: HealthNode): Promise<KubernetesNode | string>;
   /** Read once, for any number of nodes. Rejects when Kubernetes does not answer. */
-  configMap(place: ObjectPlace): Promise<ConfigMap | undefined>;
+  configMap(place: NamespacedName): Promise<ConfigMap | undefined>;
 }
 
 interface Surroundings {
-  readonly nodes: LookedAtNodes;
+  readonly nodes: NodeReaders;
   readonly cluster: ClusterFacts;
 }
 
@@ -123,7 +123,7 @@ function verdictOf(answers: readonly Answered[], nodeCount: number, silent: read
   const evidence = [...failures, ...waitings, ...of('holds'), ...unseens];
   const [first] = failures;
   if (first !== undefined) return failed(withMore(first, failures.length), evidence);
-  if (silent.length > 0) return leftOpen(silent, nodeCount, evidence);
+  if (silent.length > 0) return undecided(silent, nodeCount, evidence);
   const [later] = waitings;
   if (later !== undefined) return waiting(withMore(later, waitings.length), evidence);
   const whole = `${nodeCount} of ${nodeCount} nodes`;

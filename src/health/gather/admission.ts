@@ -8,7 +8,7 @@ import { isSystem } from '../object-facts.ts';
 import { warningOf, type KubernetesSource } from './kubernetes.ts';
 import { conditionOf, nameOf, titleOf } from './object-fields.ts';
 
-const MOST_DRY_RUNS = 30;
+const MAX_DRY_RUNS = 30;
 /** A webhook may take 30 seconds to time out, and only then does the API server name it. */
 const DRY_RUN_MS = 33_000;
 const SAMPLE = { name: 'ichor-dry-run', namespace: 'default' };
@@ -41,7 +41,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
   const tried = [...groupBy(candidates, ({ metadata }) => metadata.namespace)]
     .flatMap(([namespace, own]) => (namespace === 'kube-system' ? own : own[0]))
     .toSorted((left, right) => Number(isSystem(nameOf(right))) - Number(isSystem(nameOf(left))))
-    .slice(0, MOST_DRY_RUNS);
+    .slice(0, MAX_DRY_RUNS);
   const answers = await Promise.all([
     ...tried.map((workload) => dryRun(source, podOf(workload), { object: titleOf(workload), by: 'dry-run' })),
     ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),

@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { optional } from '../../base/record.ts';
-import { installWants } from '../../catalog/features/addon.ts';
+import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
@@ -52,7 +52,7 @@ export async function gatherBasics(
       (await readNodeState({ session: node.session, options: { signal }, onUnread: onUnread(spec.name) }));
     return [
       {
-        ...knownOf(spec, seen, input.images.get(spec.name)),
+        ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
         unreported: unreportedBy(seen),
         conflict,
         miswired,
@@ -88,7 +88,11 @@ export async function gatherBasics(
   };
 }
 
-function knownOf(spec: NodeSpec, { reached, facts }: NodeObservation, image: WantedImage | undefined): NodeEvidence {
+function baseNodeEvidence(
+  spec: NodeSpec,
+  { reached, facts }: NodeObservation,
+  image: WantedImage | undefined,
+): NodeEvidence {
   return {
     name: spec.name,
     isControlPlane: spec.role === 'controlplane',
@@ -143,6 +147,6 @@ function leftoversIn({
 }
 
 function backupsOf({ backup, features }: Cluster, listed: Upkeep['backups']): BackupEvidence | undefined {
-  const hasJob = features.some(({ name, options }) => name === 'etcd-backup' && installWants(options));
+  const hasJob = features.some(({ name, options }) => name === 'etcd-backup' && addonInstallOptions(options));
   return backup && listed && { maxAgeMs: backup.maxAgeMs, hasJob, listed };
 }

@@ -8,7 +8,7 @@ import type { Deletion, ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { conditionOf, isActive, nameOf, startedAt, timeAt, titleOf, writtenAt } from './object-fields.ts';
 
-const MOST_OBJECTS = 50;
+const MAX_OBJECTS = 50;
 
 export async function readLeases({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const [all, pods] = await Promise.all([list('leases'), list('pods')]);
@@ -43,7 +43,7 @@ export async function readBacklog({ list, now }: KubernetesSource): Promise<Part
   const [pods, workloads] = await Promise.all([list('pods'), list('deployments', 'daemonsets', 'statefulsets')]);
   const waiting = (component: string, objects: readonly LiveObject[]): ObjectReadings['backlog'] =>
     objects
-      .slice(0, MOST_OBJECTS)
+      .slice(0, MAX_OBJECTS)
       .map((object) => ({ component, object: titleOf(object), ageMs: now - writtenAt(object) }));
   const unscheduled = pods.filter(
     (pod) =>
@@ -75,7 +75,7 @@ export async function readDeletions({ list, now }: KubernetesSource): Promise<Pa
       why: whyKept(one),
       node: textAt(one, 'spec', 'nodeName'),
     }));
-  return { deletions: deletions.slice(0, MOST_OBJECTS) };
+  return { deletions: deletions.slice(0, MAX_OBJECTS) };
 }
 
 function whyKept(object: LiveObject): string {

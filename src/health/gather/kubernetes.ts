@@ -16,7 +16,7 @@ export interface KubernetesSource extends KubernetesReading {
 }
 
 const RECENT_MS = 5 * 60_000;
-const MOST_PODS = 200;
+const MAX_PODS = 200;
 
 export async function readKubernetes(
   source: KubernetesSource,
@@ -25,7 +25,7 @@ export async function readKubernetes(
   const list = (plural: Plural): Promise<readonly LiveObject[]> => orNone(source, plural, source.list(plural));
   const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
   const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
-  const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MOST_PODS);
+  const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MAX_PODS);
   return {
     pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
     events: warnings,

@@ -79,7 +79,7 @@ async function readKubeSpanPeers({
 }
 
 /** Matches the links of pods. Each pod has its own link, address and route. */
-const OF_PODS = /^(veth|lxc|cali)/;
+const POD_LINK = /^(veth|lxc|cali)/;
 
 export async function readLinks({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {
   const [links, addresses] = await Promise.all([
@@ -90,7 +90,7 @@ export async function readLinks({ session, options }: NodeReading): Promise<Part
   return {
     ...(hasKubeSpan && { kubeSpanPeers: await readKubeSpanPeers({ session, options }) }),
     links: links
-      .filter(({ name }) => !OF_PODS.test(name))
+      .filter(({ name }) => !POD_LINK.test(name))
       .map(({ name, alias, altNames, mtu, hardwareAddress }) => ({
         names: [name, alias, ...altNames].filter(Boolean),
         mtu,

@@ -2,7 +2,7 @@
 import { createRedactor, REDACTED } from '../../secrets/redact.ts';
 import type { Evidence } from '../evidence.ts';
 
-const LOOKS: readonly (readonly [RegExp, string])[] = [
+const SECRET_PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/(:\/\/)[^/\s"@]+@/g, `$1${REDACTED}@`],
   [/\b(Bearer|Basic) [\w+/.=-]{8,}/g, `$1 ${REDACTED}`],
   [/\btskey-[\w-]+|\bAGE-SECRET-KEY-\w+|\beyJ[\w-]+\.[\w-]+\.[\w-]+/g, REDACTED],
@@ -11,7 +11,8 @@ const LOOKS: readonly (readonly [RegExp, string])[] = [
 
 export function withoutSecrets(evidence: Evidence, secrets: readonly string[]): Evidence {
   const { redact } = createRedactor(secrets);
-  const clean = (text: string): string => LOOKS.reduce((left, [looks, by]) => left.replaceAll(looks, by), redact(text));
+  const clean = (text: string): string =>
+    SECRET_PATTERNS.reduce((left, [looks, by]) => left.replaceAll(looks, by), redact(text));
   return JSON.parse(
     JSON.stringify(evidence, (_key, value: unknown) => (typeof value === 'string' ? clean(value) : value)),
   );

@@ -66,11 +66,11 @@ async function test(probe: Probe, objects: ProbeObjects): Promise<readonly Probe
   ];
 }
 
-const MOST_PEERS = 6;
+const MAX_PEERS = 6;
 
 /** The node itself, and others spread over the list. Each node is called as often as it calls, so the work grows linearly. */
 export function peersOf<T>(all: readonly T[], index: number): readonly T[] {
-  const length = Math.min(all.length, MOST_PEERS);
+  const length = Math.min(all.length, MAX_PEERS);
   const offsets = Array.from({ length }, (_, step) => (step < 2 ? step : Math.floor((step * all.length) / length)));
   return offsets.flatMap((offset) => all[(index + offset) % all.length] ?? []);
 }

@@ -2,11 +2,11 @@
 import type { OpenNode } from '../check.ts';
 import { createNodeReader, type NodeReader } from '../../observe/probes/node-reader.ts';
 
-export interface LookedAtNodes {
+export interface NodeReaders {
   readerOf(node: OpenNode): NodeReader;
 }
 
-export function lookedAtNodes(signal: AbortSignal): LookedAtNodes {
+export function createNodeReaders(signal: AbortSignal): NodeReaders {
   const readers = new Map<string, NodeReader>();
   return {
     readerOf(node) {

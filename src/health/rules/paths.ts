@@ -1,7 +1,7 @@
 /** Helpers for the rules about traffic between two nodes. */
 import { groupBy } from '../../base/node-names.ts';
 import type { Evidence } from '../evidence.ts';
-import type { Finder, Sighting } from '../rule.ts';
+import type { Finder, Detection } from '../rule.ts';
 import { namesOf, nodeNamed } from '../search.ts';
 
 interface Path {
@@ -10,7 +10,7 @@ interface Path {
 }
 
 /** Attributes broken paths to few nodes, starting with the node on the most paths. Ties go to the receiver. */
-export function blamed<T extends Path>(paths: readonly T[], describe: (path: T) => string): readonly Sighting[] {
+export function blameNodes<T extends Path>(paths: readonly T[], describe: (path: T) => string): readonly Detection[] {
   const ends = groupBy([...paths.map(({ to }) => to), ...paths.map(({ from }) => from)], String);
   const [node] = [...ends.values()].toSorted((left, right) => right.length - left.length)[0] ?? [];
   if (node === undefined) return [];
@@ -18,7 +18,7 @@ export function blamed<T extends Path>(paths: readonly T[], describe: (path: T) 
   const own = paths.filter(touches);
   return [
     { node, involves: own.flatMap(({ from, to }) => [from, to]), evidence: own.map(describe) },
-    ...blamed(
+    ...blameNodes(
       paths.filter((path) => !touches(path)),
       describe,
     ),

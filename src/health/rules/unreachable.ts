@@ -3,12 +3,12 @@ import { optional } from '../../base/record.ts';
 import { describePort, mayLackPermission, portHint } from '../../observe/facts/port-state.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
-import type { Sighting } from '../rule.ts';
+import type { Detection } from '../rule.ts';
 
 export function asUnreachable(
   node: NodeEvidence,
   evidence: Evidence,
-): Pick<Sighting, 'summary' | 'subject' | 'remedy' | 'normalDuring'> {
+): Pick<Detection, 'summary' | 'subject' | 'remedy' | 'normalDuring'> {
   if (node.reached.kind !== 'unreachable') return {};
   const { ports = [], why, hint } = node.reached;
   const [first] = ports;

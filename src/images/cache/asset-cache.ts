@@ -70,7 +70,7 @@ type Entry = z.infer<typeof entry>;
 
 const DEFAULT_LIMIT_BYTES = 20 * 2 ** 30;
 /** Partial downloads older than this are deleted. */
-const FORGOTTEN_MS = 7 * 24 * 60 * 60_000;
+const STALE_PARTIAL_MS = 7 * 24 * 60 * 60_000;
 
 export function createAssetCache(options: AssetCacheOptions): AssetCache {
   return {
@@ -81,12 +81,12 @@ export function createAssetCache(options: AssetCacheOptions): AssetCache {
 }
 
 async function get(options: AssetCacheOptions, request: AssetRequest): Promise<CachedAsset> {
-  const present = await findFitting(options, request);
+  const present = await findMatching(options, request);
   if (present !== undefined) return present;
   const release = await lockAsset(options, request);
   try {
     // Another process may have fetched it while this one waited.
-    return (await findFitting(options, request)) ?? (await fetchAsset(options, request));
+    return (await findMatching(options, request)) ?? (await fetchAsset(options, request));
   } finally {
     await release();
   }
@@ -124,7 +124,7 @@ async function lockAsset(
 }
 
 /** Finds a cached file that matches the requested size and checksum. */
-async function findFitting(options: AssetCacheOptions, request: AssetRequest): Promise<CachedAsset | undefined> {
+async function findMatching(options: AssetCacheOptions, request: AssetRequest): Promise<CachedAsset | undefined> {
   const found = await find(options, request.url);
   if (found === undefined) return undefined;
   if (request.sizeBytes !== undefined && request.sizeBytes !== found.sizeBytes) return undefined;
@@ -165,9 +165,9 @@ async function fetchAsset(options: AssetCacheOptions, request: AssetRequest): Pr
     });
   }
   const sha256 = await hashFile(partial, 'sha256');
-  await land(options, partial, { url, sha256, sizeBytes, kind });
+  await storeAsset(options, partial, { url, sha256, sizeBytes, kind });
   await evict(options, url);
-  await removeForgotten(options);
+  await removeStalePartials(options);
   return { url, path: blobPath(options, sha256), sha256, sizeBytes, kind, wasCached: false };
 }
 
@@ -189,7 +189,7 @@ async function problemOf(
 }
 
 /** Stores the blob, then its index entry. Both writes are atomic. */
-async function land(options: AssetCacheOptions, partial: string, found: Entry): Promise<void> {
+async function storeAsset(options: AssetCacheOptions, partial: string, found: Entry): Promise<void> {
   await mkdir(join(options.folder, 'blobs'), { recursive: true });
   await mkdir(join(options.folder, 'entries'), { recursive: true });
   await rename(partial, blobPath(options, found.sha256));
@@ -201,11 +201,11 @@ async function land(options: AssetCacheOptions, partial: string, found: Entry): 
 }
 
 /** Deletes abandoned partial downloads, which eviction does not cover. */
-async function removeForgotten({ folder, clock }: AssetCacheOptions): Promise<void> {
+async function removeStalePartials({ folder, clock }: AssetCacheOptions): Promise<void> {
   const partial = join(folder, 'partial');
   for (const name of await readdir(partial)) {
-    const changedAt = await changeOf(join(partial, name));
-    if (changedAt !== undefined && clock.now() - changedAt > FORGOTTEN_MS)
+    const changedAt = await modifiedAt(join(partial, name));
+    if (changedAt !== undefined && clock.now() - changedAt > STALE_PARTIAL_MS)
       await rm(join(partial, name), { force: true });
   }
 }
@@ -236,11 +236,11 @@ async function list(options: AssetCacheOptions): Promise<readonly CachedAsset[]>
   const found: { readonly asset: CachedAsset; readonly usedAt: number }[] = [];
   for (const name of names) {
     const known = await readEntry(join(folder, name));
-    const foundAt = await changeOf(join(folder, name));
+    const foundAt = await modifiedAt(join(folder, name));
     if (known === undefined || foundAt === undefined) continue;
     const path = blobPath(options, known.sha256);
     // A running server refreshes the mtime of the blobs that it serves (`in-use.ts`).
-    const usedAt = Math.max(foundAt, (await changeOf(path)) ?? 0);
+    const usedAt = Math.max(foundAt, (await modifiedAt(path)) ?? 0);
     found.push({ asset: { ...known, path, wasCached: true }, usedAt });
   }
   return found.toSorted((left, right) => right.usedAt - left.usedAt).map(({ asset }) => asset);
@@ -257,7 +257,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   }
 }
 
-async function changeOf(path: string): Promise<number | undefined> {
+async function modifiedAt(path: string): Promise<number | undefined> {
   return (await stat(path).catch(() => undefined))?.mtimeMs;
 }
 

@@ -42,7 +42,7 @@ export async function download(url: string, path: string, options: DownloadOptio
     } catch (reason) {
       const error = transportError(reason, url, options.signal);
       fruitless = (await sizeOf(path)) > before ? 1 : fruitless + 1;
-      if (!isWorthAnother(error) || fruitless >= most) throw error;
+      if (!shouldRetry(error) || fruitless >= most) throw error;
       await sleep(options.clock, Math.min(1000 * 2 ** (fruitless - 1), 30_000), options.signal);
     }
   }
@@ -54,7 +54,7 @@ export async function discardPartial(path: string): Promise<void> {
   await rm(`${path}.validator`, { force: true });
 }
 
-function isWorthAnother(error: IchorError): boolean {
+function shouldRetry(error: IchorError): boolean {
   return (
     error.code === 'unreachable' ||
     error.code === 'deadline' ||
@@ -63,7 +63,7 @@ function isWorthAnother(error: IchorError): boolean {
 }
 
 async function attempt(url: string, partial: Partial, options: DownloadOptions): Promise<number> {
-  const begun = await continuation(partial);
+  const begun = await resumePoint(partial);
   const headers = begun === undefined ? {} : { range: `bytes=${begun.size}-`, 'if-range': begun.validator };
   const watch = createWatch(options);
   try {
@@ -125,7 +125,7 @@ async function append(response: Response, { partial, start, watch, meter, stallM
       const piece = await Promise.race([reader?.read(), watch.aborted]);
       if (piece === undefined || piece.done) break;
       await file.write(piece.value, 0, piece.value.length, position).catch((reason: unknown) => {
-        throw unwritten(partial.path, reason);
+        throw cacheWriteError(partial.path, reason);
       });
       position += piece.value.length;
       meter.add(piece.value.length);
@@ -140,7 +140,7 @@ async function append(response: Response, { partial, start, watch, meter, stallM
 }
 
 /** A local write failure, such as a full disk, is not a network error and is not retried. */
-function unwritten(path: string, reason: unknown): IchorError {
+function cacheWriteError(path: string, reason: unknown): IchorError {
   const isFull = reason instanceof Error && 'code' in reason && (reason.code === 'ENOSPC' || reason.code === 'EDQUOT');
   return new IchorError('failed', `${path} cannot be written: ${isFull ? 'the disk is full' : messageOf(reason)}`, {
     cause: reason,
@@ -184,7 +184,7 @@ function createWatch({ clock, signal }: DownloadOptions): Watch {
   };
 }
 
-async function continuation(
+async function resumePoint(
   partial: Partial,
 ): Promise<{ readonly size: number; readonly validator: string } | undefined> {
   const validator = await readFile(partial.validatorPath, 'utf8').catch(() => '');

@@ -2,7 +2,7 @@
 import { utimes } from 'node:fs/promises';
 import { sleep, type Clock } from '../../base/system.ts';
 
-const AGAIN_MS = 10 * 60_000;
+const TOUCH_INTERVAL_MS = 10 * 60_000;
 
 /** Runs until the signal aborts. */
 export async function keepInUse(
@@ -15,6 +15,6 @@ export async function keepInUse(
     // Ignore a missing file here. It is reported when a machine requests it.
     for (const path of new Set([...files()].map((file) => file.path)))
       await utimes(path, seconds, seconds).catch(() => undefined);
-    await sleep(clock, AGAIN_MS, signal).catch(() => undefined);
+    await sleep(clock, TOUCH_INTERVAL_MS, signal).catch(() => undefined);
   }
 }

@@ -21,14 +21,14 @@ export function evaluateDiskExpression(expression: string, scope: ExpressionScop
   const bindings = bindingsOf(scope);
   const root = parsed.expr;
   if (root === undefined) throw refused(expression, 'is empty');
-  return judge(root, { expression, bindings });
+  return evaluateStrictly(root, { expression, bindings });
 }
 
 type Parsed = ReturnType<typeof parse>;
 type Expr = NonNullable<Parsed['expr']>;
 type Bindings = Readonly<Record<string, CelInput>>;
 
-interface Judging {
+interface EvaluationContext {
   readonly expression: string;
   readonly bindings: Bindings;
 }
@@ -49,18 +49,18 @@ function parsedExpression(expression: string): Parsed {
  * Evaluates both sides of logical operators here. CEL's `||` and `&&` can ignore an error on one side, but Talos type-checks first and would
  * reject the expression.
  */
-function judge(expr: Expr, judging: Judging): boolean {
+function evaluateStrictly(expr: Expr, judging: EvaluationContext): boolean {
   const call = expr.exprKind.case === 'callExpr' ? expr.exprKind.value : undefined;
   const [left, right] = call?.args ?? [];
   if (call?.function === '_&&_' && left !== undefined && right !== undefined) {
-    const sides = [judge(left, judging), judge(right, judging)];
+    const sides = [evaluateStrictly(left, judging), evaluateStrictly(right, judging)];
     return sides.every(Boolean);
   }
   if (call?.function === '_||_' && left !== undefined && right !== undefined) {
-    const sides = [judge(left, judging), judge(right, judging)];
+    const sides = [evaluateStrictly(left, judging), evaluateStrictly(right, judging)];
     return sides.some(Boolean);
   }
-  if (call?.function === '!_' && left !== undefined) return !judge(left, judging);
+  if (call?.function === '!_' && left !== undefined) return !evaluateStrictly(left, judging);
   return evaluate(expr, judging);
 }
 
@@ -69,7 +69,7 @@ const GLOB = celFunc('glob', [CelScalar.STRING, CelScalar.STRING], CelScalar.BOO
 );
 const ENVIRONMENT = celEnv({ funcs: [...strings, GLOB] });
 
-function evaluate(expr: Expr, { expression, bindings }: Judging): boolean {
+function evaluate(expr: Expr, { expression, bindings }: EvaluationContext): boolean {
   const result = run(expr, bindings);
   if (isCelError(result)) throw refused(expression, result.message);
   if (typeof result !== 'boolean') throw refused(expression, 'does not evaluate to true or false');

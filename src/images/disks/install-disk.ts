@@ -19,7 +19,7 @@ export interface InstallDiskUse {
 }
 
 /** From operators: a 32 GB worker evicted an image while it was pulled, one of 64 GiB with Longhorn on it lost all its replicas to DiskPressure. */
-const COMFORTABLE = { controlPlane: 20n * GIB, workloads: 48n * GIB, storage: 100n * GIB } as const;
+const RECOMMENDED_BYTES = { controlPlane: 20n * GIB, workloads: 48n * GIB, storage: 100n * GIB } as const;
 /** The part of a recommended disk size that EPHEMERAL does not get. */
 const SYSTEM_BYTES = 3n * GIB;
 
@@ -45,7 +45,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
 }
 
 function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): readonly CatalogFinding[] {
-  const wanted = hasWorkloads ? COMFORTABLE.workloads : COMFORTABLE.controlPlane;
+  const wanted = hasWorkloads ? RECOMMENDED_BYTES.workloads : RECOMMENDED_BYTES.controlPlane;
   if (ephemeralBytes >= wanted - SYSTEM_BYTES) return [];
   const { evictionBytes, largestImageBytes } = imageRoom(ephemeralBytes);
   const isCapped = BigInt(disk.sizeBytes) >= wanted;
@@ -63,13 +63,13 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
 }
 
 function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): readonly CatalogFinding[] {
-  if (holdsStorage !== true || clearsImages === true || BigInt(disk.sizeBytes) >= COMFORTABLE.storage) return [];
+  if (holdsStorage !== true || clearsImages === true || BigInt(disk.sizeBytes) >= RECOMMENDED_BYTES.storage) return [];
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return [
     {
       ...byRule('install-disk-tight'),
       message: `${describeDisk(disk)} is tight for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
-      hint: `Take ${bothUnits(COMFORTABLE.storage)} or more, or let the kubelet clear them in time: ${thresholds.join(', ')}.`,
+      hint: `Take ${bothUnits(RECOMMENDED_BYTES.storage)} or more, or let the kubelet clear them in time: ${thresholds.join(', ')}.`,
     },
   ];
 }

@@ -76,7 +76,7 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
     const facts = { devPath: `the disk of \`${node.name}\``, sizeBytes, readonly: false, cdrom: false };
     const where =
       cluster.originOf(['nodes', node.name, 'proxmox'])?.where ?? cluster.originOf(['nodes', node.name])?.where;
-    return lintInstallDiskSize({ disk: facts, ...usesOf(cluster, node, sizeBytes) }).map(
+    return lintInstallDiskSize({ disk: facts, ...installDiskUse(cluster, node, sizeBytes) }).map(
       ({ severity, rule, message, hint }) => ({
         severity,
         rule,
@@ -90,7 +90,7 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
 }
 
 /** The space for images on an install disk of that size, what shares the space, and whether unused images are cleared in time. */
-export function usesOf(cluster: Cluster, node: NodeSpec, sizeBytes: bigint): Omit<InstallDiskUse, 'disk'> {
+export function installDiskUse(cluster: Cluster, node: NodeSpec, sizeBytes: bigint): Omit<InstallDiskUse, 'disk'> {
   const { volumes, patches } = node;
   const { partitions } = planDiskBudget(requestOf(node, { sizeBytes, volumes: [], isSystem: true }));
   return {

@@ -15,14 +15,14 @@ export type ResolvedDisk =
   /** Ichor cannot evaluate the selector reliably. */
   | { readonly kind: 'unknown'; readonly why: string };
 
-export interface SelectorSurroundings {
+export interface DiskSelectorContext {
   readonly disks: readonly DiskFacts[];
   /** Device path of the disk that Talos is on; null when it is not installed; undefined when not known. */
   readonly systemDisk?: string | null;
 }
 
 /** `selector`: the fields of `machine.install.diskSelector`, or a CEL expression (as text or under `match`). */
-export function resolveDiskSelector(selector: DiskSelector | string, surroundings: SelectorSurroundings): ResolvedDisk {
+export function resolveDiskSelector(selector: DiskSelector | string, surroundings: DiskSelectorContext): ResolvedDisk {
   const { disks } = surroundings;
   try {
     const expression = typeof selector === 'string' ? selector : selector.match;

@@ -5,12 +5,12 @@ import type { ImageRequest } from '../image-request.ts';
 import { planImage } from '../plan-image.ts';
 import { PUBLIC_FACTORY } from '../urls.ts';
 import { createFactoryClient } from './client.ts';
-import { provideImages, type ImageWish, type Publication } from './provide-images.ts';
+import { provideImages, type RequiredImage, type Publication } from './provide-images.ts';
 
 const OWN = 'http://factory.home:8080';
 const clock = wallClock;
 
-function wish(node: string, request: Partial<ImageRequest> = {}): ImageWish {
+function wish(node: string, request: Partial<ImageRequest> = {}): RequiredImage {
   const factory = request.factory ?? PUBLIC_FACTORY;
   const image = planImage({ talos: 'v1.13.9', platform: 'metal', arch: 'amd64', ...request, factory });
   return { node, factory, image, installs: true };
@@ -23,7 +23,7 @@ class Scene {
   isSilent = false;
   mayPublish = true;
 
-  async provide(...wanted: readonly ImageWish[]): Promise<void> {
+  async provide(...wanted: readonly RequiredImage[]): Promise<void> {
     const fetch = async (url: string, init?: RequestInit): Promise<Response> => {
       if (this.isSilent) throw new TypeError('fetch failed');
       return this.factories.fetch(url, init);

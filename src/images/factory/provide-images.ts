@@ -11,7 +11,7 @@ import type { ImageFactory } from './port.ts';
 import { revealedBy } from './revealed.ts';
 import { groupBy } from '../../base/node-names.ts';
 
-export interface ImageWish {
+export interface RequiredImage {
   readonly node: string;
   /** The factory's URL. */
   readonly factory: string;
@@ -38,7 +38,7 @@ export interface Publication {
 }
 
 /** One image of one factory, and the nodes that want it. */
-interface Group extends Omit<ImageWish, 'node'> {
+interface Group extends Omit<RequiredImage, 'node'> {
   readonly nodes: readonly string[];
 }
 
@@ -47,7 +47,7 @@ const PARALLEL = 4;
 
 export async function provideImages(
   parts: ProvideParts,
-  wanted: readonly ImageWish[],
+  wanted: readonly RequiredImage[],
   signal: AbortSignal,
 ): Promise<void> {
   const verified = new Set<string>();
@@ -72,7 +72,9 @@ export async function provideImages(
 }
 
 /** The public factories that would get addresses or secrets with these images, and the nodes that those belong to. Asks no factory. */
-export function publicationsOf(wanted: readonly ImageWish[]): readonly { host: string; nodes: readonly string[] }[] {
+export function publicationsOf(
+  wanted: readonly RequiredImage[],
+): readonly { host: string; nodes: readonly string[] }[] {
   const revealing = groupsOf(wanted).filter(
     ({ factory, image }) => isPublicFactory(factory) && revealedBy(image.schematic ?? {}).length > 0,
   );
@@ -83,7 +85,7 @@ export function publicationsOf(wanted: readonly ImageWish[]): readonly { host: s
 }
 
 /** Groups the nodes by image. Skips custom installers, which the factory does not build. */
-function groupsOf(wanted: readonly ImageWish[]): readonly Group[] {
+function groupsOf(wanted: readonly RequiredImage[]): readonly Group[] {
   const groups = new Map<string, Group>();
   for (const { node, ...wish } of wanted) {
     const { urls, schematicId, talos } = wish.image;
@@ -106,7 +108,7 @@ async function provideFrom(parts: ProvideParts, groups: readonly Group[], signal
     await submitNew(parts, factory, { groups, host }, signal);
   } catch (reason) {
     if (!(reason instanceof IchorError) || !['unreachable', 'deadline'].includes(reason.code)) throw reason;
-    judgeSilence(parts, groups, reason);
+    handleUnreachableFactory(parts, groups, reason);
     return;
   }
   const installers = groups.filter(({ installs }) => installs);
@@ -185,11 +187,15 @@ async function build(
 }
 
 /** Handles an unreachable factory. The machines may still reach it, so this only warns if no schematic needs submitting. */
-function judgeSilence({ elsewhere, report }: ProvideParts, groups: readonly Group[], reason: IchorError): void {
+function handleUnreachableFactory(
+  { elsewhere, report }: ProvideParts,
+  groups: readonly Group[],
+  reason: IchorError,
+): void {
   if (elsewhere === undefined) throw reason;
   const [{ factory } = { factory: '' }] = groups;
   const host = hostOf(factory);
-  const open = groups.filter(({ image }) => image.schematic !== undefined && !isEverywhere(image, factory));
+  const open = groups.filter(({ image }) => image.schematic !== undefined && !isAlwaysKnown(image, factory));
   if (open.length === 0) {
     report(
       `warning: ${messageOf(reason)}. Nothing has to be submitted there: the machines pull from ${host} themselves.`,
@@ -211,7 +217,7 @@ function judgeSilence({ elsewhere, report }: ProvideParts, groups: readonly Grou
 }
 
 /** The public factory always knows the empty schematic. */
-function isEverywhere({ schematicId }: ImagePlan, factory: string): boolean {
+function isAlwaysKnown({ schematicId }: ImagePlan, factory: string): boolean {
   return schematicId === VANILLA_SCHEMATIC_ID && isPublicFactory(factory);
 }
 

@@ -9,11 +9,11 @@ export function revealedBy({ customization = {} }: Schematic): readonly string[]
   return [
     ...extraKernelArgs.flatMap((argument) => {
       const key = argument.split('=')[0] ?? '';
-      const what = isRemoval(argument) ? undefined : (ARGUMENTS[key] ?? whatIn(argument));
+      const what = isRemoval(argument) ? undefined : (ARGUMENTS[key] ?? describeSensitive(argument));
       return what === undefined ? [] : [`the kernel argument ${key} (${what})`];
     }),
     ...meta.flatMap(({ key, value }) => {
-      const what = META[key] ?? whatIn(value);
+      const what = META[key] ?? describeSensitive(value);
       return what === undefined ? [] : [`the META value 0x${key.toString(16).padStart(2, '0')} (${what})`];
     }),
     ...(embeddedMachineConfiguration === undefined ? [] : ['a machine config, with the keys of the cluster']),
@@ -40,7 +40,7 @@ const LOGIN_IN_URL = /:\/\/[^/\s@]+@/;
 /** A hash, a key or a token: long, with letters and digits, and no word. */
 const RANDOM_TEXT = /(?=[A-Za-z+/]*\d)(?=[\d+/]*[A-Za-z])[A-Za-z\d+/]{32,}/;
 
-function whatIn(text: string): string | undefined {
+function describeSensitive(text: string): string | undefined {
   if (SECRET_WORD.test(text) || LOGIN_IN_URL.test(text) || RANDOM_TEXT.test(text)) return 'it looks like a secret';
   if (hasAddress(text)) return 'an address';
   return /:\/\//.test(text) ? 'the address of a server' : undefined;

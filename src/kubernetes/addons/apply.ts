@@ -2,8 +2,8 @@
  * Installs an add-on by server-side apply, and prunes its dropped objects. Safe to rerun after a kill at any point. Objects of other owners
  * are left alone.
  */
-import { unless } from '../errors.ts';
-import type { ApplyAnswer, LiveObject, Manifest, ObjectPlace, ObjectServer } from '../port.ts';
+import { catchCodes } from '../errors.ts';
+import type { ApplyAnswer, LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
 import { conflictError, hasOtherWriters, isDefault } from './conflicts.ts';
 import { readInventory, writeInventory, type Inventory } from './inventory.ts';
 import { Kinds } from './kinds.ts';
@@ -41,7 +41,7 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   /** Runs after the chart's CRDs and Secrets are applied, and before custom resources. */
   readonly installRelease?: () => Promise<void>;
   /** Removes a release of the inventory that `releases` lacks. */
-  readonly removeRelease?: (place: ObjectPlace) => Promise<void>;
+  readonly removeRelease?: (place: NamespacedName) => Promise<void>;
   /** Runs last before the add-on counts as applied. */
   readonly record?: () => Promise<void>;
 }
@@ -176,7 +176,7 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
 /** Refuses a conflicting change before anything is applied. Other dry-run errors are ignored, since a CRD may be about to change. */
 async function refuseConflicts(run: Run): Promise<void> {
   for (const object of run.addon.objects)
-    await unless(['failed', 'unreachable', 'not-found'], applyObject(run, object, true), undefined);
+    await catchCodes(['failed', 'unreachable', 'not-found'], applyObject(run, object, true), undefined);
 }
 
 /** Deletes dropped objects that Ichor still owns. Returns those kept because they hold data. */

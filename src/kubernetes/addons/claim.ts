@@ -1,6 +1,6 @@
 /** Changes the owner of an object. Only labels, annotations and `managedFields` change, so no pod restarts. */
 import { objects, text } from '../objects.ts';
-import type { LiveObject, Manifest, ObjectAddress, ObjectPlace, ObjectServer } from '../port.ts';
+import type { LiveObject, Manifest, ObjectAddress, NamespacedName, ObjectServer } from '../port.ts';
 import { ADDON_ANNOTATION, FIELD_MANAGER, HELM_MANAGER } from './owner.ts';
 
 const OWNER_MARK =
@@ -8,7 +8,7 @@ const OWNER_MARK =
 const GITOPS_MANAGER = /^(?:helm|kustomize|argocd|argocd-application)-controller$/;
 
 /** Helm accepts an existing object only with these marks. */
-export function withHelmMarks(object: Manifest, release: ObjectPlace): Manifest {
+export function withHelmMarks(object: Manifest, release: NamespacedName): Manifest {
   const { metadata } = object;
   const marks = { 'meta.helm.sh/release-name': release.name, 'meta.helm.sh/release-namespace': release.namespace };
   return {
@@ -22,7 +22,7 @@ export function withHelmMarks(object: Manifest, release: ObjectPlace): Manifest 
 }
 
 /** The release that the object's marks name. */
-export function markedRelease({ metadata: { annotations = {} } }: Manifest): ObjectPlace | undefined {
+export function markedRelease({ metadata: { annotations = {} } }: Manifest): NamespacedName | undefined {
   const { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace = 'default' } = annotations;
   return name === undefined ? undefined : { name, namespace };
 }
@@ -34,7 +34,7 @@ export function markedRelease({ metadata: { annotations = {} } }: Manifest): Obj
 export async function claimObject(
   server: ObjectServer,
   { address, live }: { readonly address: ObjectAddress; readonly live: LiveObject },
-  owner: ObjectPlace | { readonly addon: string },
+  owner: NamespacedName | { readonly addon: string },
   signal: AbortSignal,
 ): Promise<void> {
   const { name } = live.metadata;

@@ -2,7 +2,7 @@
  * The inventory: one ConfigMap per add-on that lists the objects Ichor has installed. An object is listed before it is created and until after
  * it is removed, so a killed run forgets nothing.
  */
-import type { KubernetesCallOptions, LiveObject, ObjectPlace, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from '../port.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
 import { getRecord, putRecord, RECORD_FIELDS, recordAddress, RECORDS, removeRecord } from '../records.ts';
 import type { Baseline } from './stale-pods.ts';
@@ -12,7 +12,7 @@ export interface Inventory {
   /** The digest of the last complete apply; absent while an apply is in progress. */
   readonly digest?: string;
   /** The add-on's Helm releases, with the namespace of their Secrets. There are two while one replaces the other. */
-  readonly releases?: readonly ObjectPlace[];
+  readonly releases?: readonly NamespacedName[];
   /** Objects of the add-on that have other owners. */
   readonly foreign?: readonly ObjectReference[];
   /** Written before a change, so that a restart is not forgotten when the run is killed. */
@@ -103,7 +103,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
 }
 
 /** Format 1 lists the Secret of a release among the objects. */
-function listedRelease({ kind, name, namespace = 'default' }: ObjectReference): readonly ObjectPlace[] {
+function listedRelease({ kind, name, namespace = 'default' }: ObjectReference): readonly NamespacedName[] {
   const [, release] = /^sh\.helm\.release\.v1\.(.+)\.v1$/.exec(name) ?? [];
   return kind === 'Secret' && release !== undefined ? [{ namespace, name: release }] : [];
 }

@@ -1,6 +1,6 @@
 /** Resolves objects to API paths through discovery, which gives each kind's plural and scope. */
 import { isBuiltIn } from '../built-in.ts';
-import { unless } from '../errors.ts';
+import { catchCodes } from '../errors.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectKind, ObjectServer } from '../port.ts';
 import type { ObjectReference } from './manifests.ts';
 
@@ -10,7 +10,7 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
   for (const version of await server.apiVersions(options)) {
     const asked = server.kinds(version, options);
     // An aggregated API without a backend answers 503, as metrics do before there is a pod network.
-    const kinds = await (isBuiltIn(version) ? asked : unless(['unreachable', 'deadline'], asked, []));
+    const kinds = await (isBuiltIn(version) ? asked : catchCodes(['unreachable', 'deadline'], asked, []));
     for (const name of [version, ...kinds.map(({ kind }) => `${version}/${kind}`)]) names.add(name);
   }
   return [...names];

@@ -7,7 +7,7 @@ import type { Proof } from './proof.ts';
 
 const PORT = 8080;
 /** With more nodes than this, each node tests only the next one, since the number of pairs grows quadratically. */
-const ALL_PAIRS = 20;
+const MAX_NODES_FOR_ALL_PAIRS = 20;
 
 export function podNetworkProof(nodes: readonly string[], image: string): Proof {
   const ordered = nodes.toSorted();
@@ -43,7 +43,11 @@ function targetsOf(servers: readonly LiveObject[], from: number): readonly strin
   const { length } = servers;
   const next = servers[(from + 1) % length];
   const others =
-    length > 1 && length <= ALL_PAIRS ? servers.filter((_, index) => index !== from) : next === undefined ? [] : [next];
+    length > 1 && length <= MAX_NODES_FOR_ALL_PAIRS
+      ? servers.filter((_, index) => index !== from)
+      : next === undefined
+        ? []
+        : [next];
   return others.map((server) => {
     const ip = text(map(server, 'status'), 'podIP') ?? '';
     return `${text(map(server, 'spec'), 'nodeName') ?? ''}=http://${isIPv6(ip) ? `[${ip}]` : ip}:${PORT}/`;

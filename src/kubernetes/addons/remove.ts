@@ -3,7 +3,7 @@
  * point.
  */
 import { map, text } from '../objects.ts';
-import type { LiveObject, Manifest, ObjectPlace, ObjectServer } from '../port.ts';
+import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
 import { forgetInventory, readInventory } from './inventory.ts';
 import { Kinds } from './kinds.ts';
 import {
@@ -26,7 +26,7 @@ export interface RemovalWants {
   /** The objects of the add-on's Helm release. */
   readonly released?: readonly ObjectReference[];
   /** Removes a Helm release, and returns the objects that stay. */
-  readonly uninstall?: (place: ObjectPlace, announce: () => Promise<void>) => Promise<readonly ObjectReference[]>;
+  readonly uninstall?: (place: NamespacedName, announce: () => Promise<void>) => Promise<readonly ObjectReference[]>;
 }
 
 export type RemovalOutcome =
@@ -52,7 +52,7 @@ export async function removeAddon(
   if (inventory === undefined) return { kind: 'removed', kept: [] };
   const { objects } = inventory;
   const removal: Removal = { ...wants, server, kinds: new Kinds(server), addon, objects, signal };
-  const user = await claimOn(removal);
+  const user = await findDependentClaim(removal);
   if (user !== undefined)
     return { kind: 'waiting', waitingFor: `${user} to be deleted first: its volume needs this add-on` };
   const kept: ObjectReference[] = [];
@@ -73,7 +73,13 @@ export async function removeAddon(
 }
 
 /** Without its provisioner a volume can neither be used nor deleted. */
-async function claimOn({ server, objects, released = [], provisioner, signal }: Removal): Promise<string | undefined> {
+async function findDependentClaim({
+  server,
+  objects,
+  released = [],
+  provisioner,
+  signal,
+}: Removal): Promise<string | undefined> {
   const own = [...objects, ...released].flatMap(({ kind, name }) => (kind === 'StorageClass' ? [name] : []));
   const others =
     provisioner === undefined

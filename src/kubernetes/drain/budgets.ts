@@ -76,7 +76,7 @@ function isMet(expression: Readonly<Record<string, unknown>>, labels: Readonly<R
 }
 
 /** Whether the budget applies to this pod's eviction. */
-export function isAsked(budget: Budget, { phase, isReady, endsBy }: PlacedPod): boolean {
+export function budgetApplies(budget: Budget, { phase, isReady, endsBy }: PlacedPod): boolean {
   if (phase === 'Pending' || endsBy !== undefined) return false;
   return isReady || !(budget.sparesUnready || (budget.healthy >= budget.desired && budget.desired > 0));
 }

@@ -9,7 +9,7 @@ import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
 import { mustLeave, placedPod, podName, type PlacedPod } from './pods.ts';
 
-export interface DrainParts {
+export interface DrainContext {
   readonly clock: Clock;
   /** An API server that answers; undefined while none does. */
   readonly objects: () => ObjectServer | undefined;
@@ -17,7 +17,7 @@ export interface DrainParts {
   report(message: string): void;
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** The eviction retry interval, the same as kubectl's. */
 const RETRY_MS = 5_000;
 /** How long a drain may make no progress. Another replica may first have to pull its image and start. */
@@ -34,7 +34,7 @@ interface Attempt {
 }
 
 /** Resolves with the number of evicted pods. Fails with the reason if a pod cannot be evicted. */
-export async function drainNode(node: string, parts: DrainParts): Promise<number> {
+export async function drainNode(node: string, parts: DrainContext): Promise<number> {
   const { clock, signal } = parts;
   const attempts = new Map<string, Attempt>();
   const seen = new Set<string>();
@@ -58,16 +58,16 @@ export async function drainNode(node: string, parts: DrainParts): Promise<number
     }
     if (now - movedAt >= DRAIN_PATIENCE_MS + graceOf(pods))
       throw stuckError(node, obstaclesOf(pods, attempts), heldHint(pods));
-    await sleep(clock, LOOK_MS, signal);
+    await sleep(clock, POLL_MS, signal);
   }
 }
 
-type Look =
+type PodListing =
   | { readonly kind: 'read'; readonly leaving: readonly PlacedPod[] }
   | { readonly kind: 'unread'; readonly why: string };
 
 /** Tolerates errors, since the API server's control plane may just have gone down. */
-async function podsOn(node: string, { objects, signal }: DrainParts): Promise<Look> {
+async function podsOn(node: string, { objects, signal }: DrainContext): Promise<PodListing> {
   const server = objects();
   if (server === undefined) return { kind: 'unread', why: 'no API server answers' };
   try {
@@ -83,7 +83,7 @@ async function podsOn(node: string, { objects, signal }: DrainParts): Promise<Lo
 async function evict(
   pod: PlacedPod,
   attempts: Map<string, Attempt>,
-  { clock, objects, signal }: DrainParts,
+  { clock, objects, signal }: DrainContext,
 ): Promise<void> {
   const last = attempts.get(pod.uid);
   if (pod.endsBy !== undefined) {
@@ -129,22 +129,22 @@ function obstacleOf(pod: PlacedPod, attempts: ReadonlyMap<string, Attempt>): str
   return `${name} does not end: ${holds}`;
 }
 
-function obstaclesOf(look: Look, attempts: ReadonlyMap<string, Attempt>): readonly string[] {
+function obstaclesOf(look: PodListing, attempts: ReadonlyMap<string, Attempt>): readonly string[] {
   return look.kind === 'unread' ? [look.why] : look.leaving.map((pod) => obstacleOf(pod, attempts));
 }
 
-function graceOf(look: Look): number {
+function graceOf(look: PodListing): number {
   const stopping = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy !== undefined);
   return Math.max(0, ...stopping.map(({ graceMs }) => graceMs));
 }
 
-const NAMED = 5;
+const MAX_LISTED = 5;
 
 const HELD_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
 const ENDING_HINT = 'A finalizer is removed by its controller; `kubectl describe pod` says more. Then run this again.';
 
 /** Prefers the operator's hint, since its budget should not be edited by hand. */
-function heldHint(look: Look): string {
+function heldHint(look: PodListing): string {
   const held = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy === undefined);
   const hints = held.map(({ labels }) => operatorOf(labels)?.hint);
   // If other pods are blocked too, the operator may just be waiting for them.
@@ -153,8 +153,8 @@ function heldHint(look: Look): string {
 }
 
 function stuckError(node: string, obstacles: readonly string[], hint: string): IchorError {
-  const more = obstacles.length > NAMED ? ` (and ${obstacles.length - NAMED} more)` : '';
-  return new IchorError('failed', `${node} cannot be drained: ${obstacles.slice(0, NAMED).join('; ')}${more}`, {
+  const more = obstacles.length > MAX_LISTED ? ` (and ${obstacles.length - MAX_LISTED} more)` : '';
+  return new IchorError('failed', `${node} cannot be drained: ${obstacles.slice(0, MAX_LISTED).join('; ')}${more}`, {
     hint: `The node was not taken down. ${hint}`,
   });
 }

@@ -1,6 +1,6 @@
 /** Predicts the effects and problems of draining a node from the current cluster state. Pure. */
 import { plural } from '../../base/plural.ts';
-import { budgetName, guards, isAsked, type Budget } from './budgets.ts';
+import { budgetName, guards, budgetApplies, type Budget } from './budgets.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
 import { operatorOf, type BudgetOperator } from './operator-budgets.ts';
 import { mustLeave, podName, stopsWithNode, type PlacedPod } from './pods.ts';
@@ -41,7 +41,7 @@ export interface DrainRemark {
   readonly hint?: string;
 }
 
-export interface DrainManner {
+export interface DrainPreviewOptions {
   /** Budgets that are suspended during the drain. */
   readonly without?: ReadonlySet<string>;
   /** The node does not come back. */
@@ -51,10 +51,10 @@ export interface DrainManner {
 export function previewDrain(
   node: string,
   load: ClusterLoad,
-  { without = new Set(), isForGood = false }: DrainManner = {},
+  { without = new Set(), isForGood = false }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
   const leaving = load.pods.filter((pod) => pod.node === node && mustLeave(pod));
-  const homeless = withoutPlace(node, leaving, load);
+  const homeless = unschedulableElsewhere(node, leaving, load);
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
     ...overlaps(leaving, budgets),
@@ -73,7 +73,7 @@ export function previewDrain(
 function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): readonly DrainRemark[] {
   return leaving.flatMap((pod) => {
     const own = budgets.filter((budget) => guards(budget, pod));
-    if (own.length < 2 || !own.some((budget) => isAsked(budget, pod))) return [];
+    if (own.length < 2 || !own.some((budget) => budgetApplies(budget, pod))) return [];
     return {
       kind: 'budget',
       blocks: true,
@@ -91,7 +91,7 @@ interface Surroundings {
 
 function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Surroundings): DrainRemark | undefined {
   const { homeless, load } = around;
-  const asked = leaving.filter((pod) => guards(budget, pod) && isAsked(budget, pod));
+  const asked = leaving.filter((pod) => guards(budget, pod) && budgetApplies(budget, pod));
   if (asked.length === 0) return undefined;
   const name = budgetName(budget);
   const operator = operatorOf(budget.selector?.labels);
@@ -183,7 +183,7 @@ function finalizerRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[]
 }
 
 /** The evicted pods that fit on no other node, largest first. */
-function withoutPlace(node: string, leaving: readonly PlacedPod[], load: ClusterLoad): readonly PlacedPod[] {
+function unschedulableElsewhere(node: string, leaving: readonly PlacedPod[], load: ClusterLoad): readonly PlacedPod[] {
   const others = load.nodes.filter(({ name, isOpen }) => isOpen && name !== node);
   const free = new Map(others.map((other) => [other.name, roomLeft(other, load.pods)]));
   const largestFirst = leaving.toSorted(
@@ -317,9 +317,9 @@ function namesOf(pods: readonly PlacedPod[]): string {
   return listText(pods.map(podName));
 }
 
-const NAMED = 5;
+const MAX_LISTED = 5;
 
 function listText(names: readonly string[]): string {
-  const more = names.length - NAMED;
-  return more > 0 ? `${names.slice(0, NAMED).join(', ')} and ${more} more` : names.join(', ');
+  const more = names.length - MAX_LISTED;
+  return more > 0 ? `${names.slice(0, MAX_LISTED).join(', ')} and ${more} more` : names.join(', ');
 }

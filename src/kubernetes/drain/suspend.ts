@@ -5,7 +5,7 @@
 import { isRecord } from '../../base/record.ts';
 import { changeObject, type ObjectChange } from '../change-object.ts';
 import { map, text } from '../objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectPlace, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
 const SUSPENDED = RECORDS.suspended.name;
@@ -13,12 +13,12 @@ const SUSPENDED_BY = RECORDS.suspendedBy.name;
 /** The fields that decide on evictions; the selector stays. */
 const TERMS = ['minAvailable', 'maxUnavailable', 'unhealthyPodEvictionPolicy'] as const;
 
-const placeOf = (place: ObjectPlace) => ({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', ...place });
+const placeOf = (place: NamespacedName) => ({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', ...place });
 
 /** Undefined when there is no such budget. */
 export function findBudget(
   objects: ObjectServer,
-  place: ObjectPlace,
+  place: NamespacedName,
   options: KubernetesCallOptions,
 ): Promise<LiveObject | undefined> {
   return objects.get(placeOf(place), options);
@@ -27,7 +27,7 @@ export function findBudget(
 /** An already suspended budget keeps its saved limits. */
 export async function suspendBudget(
   objects: ObjectServer,
-  place: ObjectPlace,
+  place: NamespacedName,
   holder: string,
   options: KubernetesCallOptions,
 ): Promise<void> {
@@ -46,7 +46,7 @@ export async function suspendBudget(
 /** Restores the saved limits. A deletion or edit made in the meantime is respected. */
 export async function resumeBudget(
   objects: ObjectServer,
-  place: ObjectPlace,
+  place: NamespacedName,
   options: KubernetesCallOptions,
 ): Promise<void> {
   const resumed = (budget: LiveObject): ObjectChange | undefined => {
@@ -63,7 +63,7 @@ export async function resumeBudget(
   await changeObject(objects, placeOf(place), resumed, options);
 }
 
-export interface SuspendedBudget extends ObjectPlace {
+export interface SuspendedBudget extends NamespacedName {
   /** The run that suspended the budget. */
   readonly by: string;
 }

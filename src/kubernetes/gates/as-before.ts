@@ -5,7 +5,7 @@ import { map, number, text } from '../objects.ts';
 import type { KubernetesCallOptions, KubernetesSession, LiveObject, ObjectServer } from '../port.ts';
 import { quantity } from '../drain/requests.ts';
 
-export interface ClusterShape {
+export interface WorkloadSnapshot {
   /** GPUs and other devices of the node, by resource. */
   readonly devices: ReadonlyMap<string, number>;
   /** Ready and wanted pods of each workload. */
@@ -31,13 +31,13 @@ const KINDS = ['deployments', 'statefulsets', 'daemonsets'] as const;
 export interface ShapeQuery extends KubernetesCallOptions {
   readonly node: string;
   /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
-  readonly before?: ClusterShape | undefined;
+  readonly before?: WorkloadSnapshot | undefined;
 }
 
-export async function readShape(
+export async function readWorkloadSnapshot(
   session: Pick<KubernetesSession, 'nodes' | 'objects'>,
   { node, before, ...options }: ShapeQuery,
-): Promise<ClusterShape> {
+): Promise<WorkloadSnapshot> {
   const own =
     before === undefined ? await listPods(session.objects, { fieldSelector: `spec.nodeName=${node}` }, options) : [];
   const [others, attachments, nodes, ...lists] = await Promise.all([
@@ -76,7 +76,7 @@ function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): Rea
   const barred = new Map<string, BarredPods>();
   for (const pod of pods.filter(mustLeave)) {
     const by = barrierFor(pod, barriers);
-    if (by !== undefined) barred.set(makerOf(pod), { count: (barred.get(makerOf(pod))?.count ?? 0) + 1, by });
+    if (by !== undefined) barred.set(podOwnerName(pod), { count: (barred.get(podOwnerName(pod))?.count ?? 0) + 1, by });
   }
   return barred;
 }
@@ -84,7 +84,7 @@ function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): Rea
 /** Only barriers from before the disruption count, since a booting node's taints clear by themselves. */
 async function stillBarred(
   objects: ObjectServer,
-  { barred = new Map<string, BarredPods>() }: ClusterShape,
+  { barred = new Map<string, BarredPods>() }: WorkloadSnapshot,
   barriers: readonly Taint[],
   options: KubernetesCallOptions,
 ): Promise<ReadonlyMap<string, BarredPods>> {
@@ -92,7 +92,7 @@ async function stillBarred(
   const unplaced = lasting.length === 0 ? [] : await listPods(objects, { fieldSelector: 'spec.nodeName=' }, options);
   return new Map(
     lasting.flatMap(([name, { count, by }]) => {
-      const waiting = unplaced.filter((pod) => makerOf(pod) === name).length;
+      const waiting = unplaced.filter((pod) => podOwnerName(pod) === name).length;
       // A StatefulSet creates no further pod while one is Pending.
       return waiting === 0
         ? []
@@ -105,7 +105,7 @@ function otherPods(pods: readonly PlacedPod[]): ReadonlyMap<string, number> {
   const ready = new Map<string, number>();
   for (const pod of pods) {
     if (pod.isMirror || COUNTED.has(pod.controller?.kind ?? '') || pod.phase === 'Succeeded') continue;
-    const name = makerOf(pod);
+    const name = podOwnerName(pod);
     ready.set(name, (ready.get(name) ?? 0) + Number(pod.isReady));
   }
   return ready;
@@ -124,7 +124,7 @@ async function otherPodsOf(
   return new Map(found.flatMap((ready) => [...ready].filter(([name]) => makers.has(name))));
 }
 
-function makerOf({ namespace, name, controller }: PlacedPod): string {
+function podOwnerName({ namespace, name, controller }: PlacedPod): string {
   return controller === undefined ? `Pod ${namespace}/${name}` : `${controller.kind} ${namespace}/${controller.name}`;
 }
 
@@ -151,7 +151,7 @@ function countOf(workload: LiveObject): readonly [number, number] {
  * Describes what was healthy before and is not now. Ignores anything that was already unhealthy, and takes missing workloads as removed on
  * purpose.
  */
-export function whyWorse(before: ClusterShape, now: ClusterShape): string | undefined {
+export function whyWorse(before: WorkloadSnapshot, now: WorkloadSnapshot): string | undefined {
   for (const [name, count] of before.devices) {
     const found = now.devices.get(name) ?? 0;
     if (found < count) return `${name}: ${found} of ${count} as before`;

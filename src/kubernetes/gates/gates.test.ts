@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import type { LiveObject } from '../port.ts';
-import { whyWorse, type ClusterShape } from './as-before.ts';
+import { whyWorse, type WorkloadSnapshot } from './as-before.ts';
 import { whyStorageWaits } from './storage.ts';
 
 const live = (parts: Readonly<Record<string, unknown>>): LiveObject => ({
@@ -62,7 +62,7 @@ describe('storage that cannot do without a node', () => {
 
 // @proves F1-37
 test('after a node is back, its GPUs and all workloads are as before; what was ill may be ill', () => {
-  const shape = (gpus: number, web: readonly [number, number]): ClusterShape => ({
+  const shape = (gpus: number, web: readonly [number, number]): WorkloadSnapshot => ({
     devices: new Map([['nvidia.com/gpu', gpus]]),
     workloads: new Map<string, readonly [number, number]>([
       ['Deployment n/web', web],

@@ -8,7 +8,7 @@ import { gitOpsOf } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 
 /** True if the CNI was installed from Git, so that the GitOps tool updates it and the cluster file does not. */
-export function isGitsOwn(cluster: Cluster, installed: string | undefined): boolean {
+export function isManagedByGitOps(cluster: Cluster, installed: string | undefined): boolean {
   const { argocd, flux } = gitOpsOf(cluster);
   return installed?.startsWith(FROM_GIT) === true && (argocd ?? flux)?.repo !== undefined;
 }

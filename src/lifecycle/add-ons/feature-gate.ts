@@ -20,7 +20,7 @@ export async function featureGate(
   const registered = (await kubernetes?.()?.nodes({ signal })) ?? [];
   for (const spec of cluster.nodes) {
     const own = featuresOf(cluster, spec).find(({ definition }) => definition.name === feature);
-    const probes = own === undefined ? [] : probesOfFeature(own.definition, own.use).filter(isOfNode);
+    const probes = own === undefined ? [] : probesOfFeature(own.definition, own.use).filter(isNodePrerequisite);
     if (probes.length === 0) continue;
     const connection = await reach.reach(spec.name, 'quick', signal);
     if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return `${spec.name} to answer`;
@@ -52,13 +52,13 @@ export async function runsAlready(
   );
   const probes = use === undefined ? [] : probesOfFeature(use.definition, use.use);
   const pods = probes.filter((probe) => probe.kind === 'pods');
-  if (pods.length === 0) return (await areOffered(probes, session, signal)) === true;
+  if (pods.length === 0) return (await areDevicesAllocatable(probes, session, signal)) === true;
   const answers = await Promise.all(pods.map((probe) => askClusterProbe(probe, session, signal)));
   return answers.every(({ kind }) => kind === 'holds');
 }
 
 /** True if each device is allocatable on some node, which proves that a plugin runs. Undefined if the feature has no devices. */
-async function areOffered(
+async function areDevicesAllocatable(
   probes: readonly Probe[],
   session: KubernetesSession,
   signal: AbortSignal,
@@ -69,7 +69,7 @@ async function areOffered(
   return devices.every((device) => nodes.some(({ allocatable }) => (allocatable[device] ?? '0') !== '0'));
 }
 
-function isOfNode(probe: Probe): probe is NodeProbe {
+function isNodePrerequisite(probe: Probe): probe is NodeProbe {
   // Labels from the machine config exist before the add-on does; the add-on sets the other labels.
   if (probe.kind === 'node-label') return probe.setBy !== undefined;
   return !needsKubernetes(probe) && probe.kind !== 'unseen' && probe.kind !== 'gate';

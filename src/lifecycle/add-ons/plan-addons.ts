@@ -1,7 +1,7 @@
 /** Plans the add-ons of the cluster file: install or update, restart, test. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { recipeText } from '../../addons/recipes.ts';
-import { disruptsPods, isDowngrade, versionChange, wayBackText } from '../../addons/upgrade-path.ts';
+import { disruptsPods, isDowngrade, versionChange, rollbackHint } from '../../addons/upgrade-path.ts';
 import { optional } from '../../base/record.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
@@ -13,7 +13,7 @@ import { findingAt } from '../../spec/lint/rule.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { mayClusterExist } from '../bring-up/index.ts';
 import { heldVip } from '../config/index.ts';
-import { asks, planned, type Draft } from '../core/step/draft.ts';
+import { requestConsent, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import type { Step } from '../core/step/step.ts';
 import { stateFindings, updateFindings } from './addon-findings.ts';
@@ -27,18 +27,18 @@ import {
   type AddonState,
   type WantedAddon,
 } from './addon-state.ts';
-import { gitFindings, isGitsOwn, originText } from './cni-from-git.ts';
+import { gitFindings, isManagedByGitOps, originText } from './cni-from-git.ts';
 import { heldCni } from './held-cni.ts';
 import { otherProduct } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
-import { planProof } from './steps/try-addon.ts';
+import { planAddonTest } from './steps/try-addon.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   return wantedRecipes(cluster, observation).flatMap((recipe) => {
     const findings = planAddon(draft, recipe);
-    planProof(draft, recipe);
+    planAddonTest(draft, recipe);
     return findings;
   });
 }
@@ -83,10 +83,10 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
   const adopts =
     foreign === undefined
       ? confirmed?.has(`adopt:addon/${name}`) === true
-      : asks(draft, { ...consent, action: 'adopt', loss: adoption });
+      : requestConsent(draft, { ...consent, action: 'adopt', loss: adoption });
   const overwrites = adopts || confirmed?.has(`overwrite:addon/${name}`) === true;
   const isHeld = name === 'cni' && observation.cniInGit?.kind === 'read' && observation.cniInGit.value !== null;
-  const isOnce = recipe.onlyMissing === true || isHeld || (!adopts && isGitsOwn(cluster, installed?.digest));
+  const isOnce = recipe.onlyMissing === true || isHeld || (!adopts && isManagedByGitOps(cluster, installed?.digest));
   return {
     addon: name,
     title,
@@ -117,13 +117,13 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   // The update needs this consent unless the file now has the edited values, which is known only after rendering.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
     const loss = `the update of ${recipe.title} undoes other people's edits; without this consent it stops if it meets one`;
-    asks(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
+    requestConsent(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
   }
   const change = versionChange(recipe, running);
   const findings = updateFindings(recipe, change, running.preview);
   if (change !== undefined && isDowngrade(change) && findings.every(({ severity }) => severity !== 'error')) {
     const loss = `${recipe.title} goes back from ${change.from} to ${change.to}, which may not read what the newer version has stored`;
-    asks(draft, { action: 'downgrade', subject: `addon/${recipe.name}`, loss, need: 'required' });
+    requestConsent(draft, { action: 'downgrade', subject: `addon/${recipe.name}`, loss, need: 'required' });
   }
   const changes = [
     ...(foreign === undefined ? [] : [`take it over from ${foreign.owner}`]),
@@ -135,7 +135,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...change,
     ...(changes.length > 0 && { changes }),
     ...(disruptsPods(recipe) && { disruptsPods: true }),
-    wayBack: wayBackText(running, change),
+    wayBack: rollbackHint(running, change),
   };
   return { args, findings };
 }

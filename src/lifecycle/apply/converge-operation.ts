@@ -10,7 +10,7 @@ import { notInEffectText } from '../config/index.ts';
 import type { Patience } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
 import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
-import { holdSteps, lookAtWindow } from '../core/plan/held-steps.ts';
+import { holdSteps, stepWindowState } from '../core/plan/held-steps.ts';
 import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
@@ -100,7 +100,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   await parts.recordApplied?.('begun', input.observation, signal);
   // Check the window again for each step: it may close while the run prepares or waits.
   const isInTime: Engine['isInTime'] = (step, observation) =>
-    lookAtWindow(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
+    stepWindowState(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
   if (signal.aborted) return outcomes;
   if (refusal !== undefined) throw refusal;
@@ -156,7 +156,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan);
   if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
-  if (nodes !== undefined) return { exit: 0, message: partText(parts.cluster, nodes, first) };
+  if (nodes !== undefined) return { exit: 0, message: partialRunText(parts.cluster, nodes, first) };
   const remark =
     causes.find(({ fails }) => fails !== undefined)?.summary ??
     conditions.find(({ state }) => state === 'waiting')?.message;
@@ -221,7 +221,7 @@ function pendingEnding(plan: Plan): Ending | undefined {
 }
 
 /** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */
-function partText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
+function partialRunText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;
   return failing === undefined

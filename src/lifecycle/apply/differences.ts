@@ -3,12 +3,22 @@ import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
-import { isKubernetesImage, isOfCni, isOfTalosManifests } from '../../observe/machine-config/kubernetes-images.ts';
+import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
+import {
+  isKubernetesImage,
+  replacesCni,
+  affectsTalosManifests,
+} from '../../observe/machine-config/kubernetes-images.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { undecidedFeatures } from '../add-ons/index.ts';
-import { isHostname, isOfImage, isTaintOfRegistered, repeatsImage, unknownChangeConsent } from '../config/index.ts';
-import { confirmText, wordOf } from '../core/consent/consent.ts';
+import {
+  isHostname,
+  isImageRelated,
+  isRegistrationOnlyTaint,
+  repeatsImage,
+  unknownChangeConsent,
+} from '../config/index.ts';
+import { confirmText, consentToken } from '../core/consent/consent.ts';
 import { isOnlyPlane } from '../core/step/admissions.ts';
 import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
 import { kindOf, sends } from '../core/step/step-kind.ts';
@@ -63,14 +73,14 @@ function configDifferences(
   const left = config.differences.filter(
     (difference) =>
       !isLater(difference) &&
-      !(config.isStored === true && isOfImage(config, difference)) &&
+      !(config.isStored === true && isImageRelated(config, difference)) &&
       !steps.some((step) => kindOf(step).settles?.(step, difference, config) ?? sends(step, difference)),
   );
   const isOnItsDisk = node !== undefined && hasWantedDisk(configOf(draft, node.name), observed);
   const hasItsTaints = valueOf(observed.facts.nodeDrift)?.every(
     ({ kind, what }) => kind !== 'not-brought' || what !== 'taint',
   );
-  const isOfTaints = (difference: ConfigDifference): boolean => isTaintOfRegistered(node?.role, difference);
+  const isOfTaints = (difference: ConfigDifference): boolean => isRegistrationOnlyTaint(node?.role, difference);
   const isInert = (difference: ConfigDifference): boolean =>
     difference.isInert === true ||
     (isOnItsDisk && isOfInstallDisk(difference)) ||
@@ -131,7 +141,7 @@ const ONLY_REGISTERED =
 
 const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
 
-interface Hindrances {
+interface ChangeBlockers {
   /** Why the cluster cannot be changed now. */
   readonly unrest: string | undefined;
   /** Why even changes that restart nothing are withheld from this node. */
@@ -143,7 +153,7 @@ interface Hindrances {
   readonly endpoint: MissingEndpoint | undefined;
 }
 
-function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindrances): string {
+function whyLeft(node: string, difference: ConfigDifference, hindrances: ChangeBlockers): string {
   const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
@@ -152,7 +162,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: the record of whether it came from the file is stored there. `ichor apply --prune` removes it anyway';
   if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
-  if (effect?.kind === 'kubernetes' && !isOfCni(difference) && change === 'removed' && mayGo !== true)
+  if (effect?.kind === 'kubernetes' && !replacesCni(difference) && change === 'removed' && mayGo !== true)
     return MADE_BY_OTHERS.replace('--prune', '--prune --confirm sync:manifests');
   if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
@@ -169,10 +179,11 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
           : unready)
       );
     case 'kubernetes':
-      if (isOfCni(difference)) return 'the CNI of a running cluster is not exchanged: set the running CNI in the file';
-      if (!isOfTalosManifests(difference))
+      if (replacesCni(difference))
+        return 'the CNI of a running cluster is not exchanged: set the running CNI in the file';
+      if (!affectsTalosManifests(difference))
         return 'such a document is not added or deleted on a running node: keep it, and switch it with `enabled`';
-      if (isOfManifest(difference) && change === 'removed')
+      if (isInlineManifestChange(difference) && change === 'removed')
         return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` takes it out of the config';
       return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm sync:manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
     case 'installer':
@@ -185,7 +196,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: Hindran
     case 'unknown':
       return (
         unrest ??
-        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([wordOf(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
+        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
       );
     case 'volumes':
       return held ?? 'it is not sent: the message about this volume or node says why';
@@ -202,8 +213,8 @@ function whyInert(
   differences: readonly ConfigDifference[],
   isOfTaints: (difference: ConfigDifference) => boolean,
 ): string {
-  const isManifest = differences.some(isOfManifest);
-  const isInstall = differences.some((difference) => !isOfManifest(difference) && !isOfTaints(difference));
+  const isManifest = differences.some(isInlineManifestChange);
+  const isInstall = differences.some((difference) => !isInlineManifestChange(difference) && !isOfTaints(difference));
   return [
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),

@@ -6,7 +6,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { SMALL_TIMES, SmallWorld } from '../../../test/support/small-world.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { read, unread, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import { isEmpty, partForNodes, whyMoved, type Plan } from '../core/plan/plan.ts';
+import { isEmpty, partForNodes, whyPlanIsStale, type Plan } from '../core/plan/plan.ts';
 import { planCluster } from './planner.ts';
 
 const digest = createDigest('test');
@@ -295,7 +295,9 @@ describe('a plan kept for later', () => {
   test('fits the same world and spec', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
 
-    expect(whyMoved(plan(cluster, await observed(cluster)), plan(cluster, await observed(cluster)))).toBeUndefined();
+    expect(
+      whyPlanIsStale(plan(cluster, await observed(cluster)), plan(cluster, await observed(cluster))),
+    ).toBeUndefined();
   });
 
   test('does not fit when a fact that it read has changed', async () => {
@@ -304,7 +306,7 @@ describe('a plan kept for later', () => {
 
     const later = plan(cluster, await observed(cluster, (world) => (world.machine('cp-2').isOn = false)));
 
-    expect(whyMoved(earlier, later)).toContain('nodes/cp-2/reached');
+    expect(whyPlanIsStale(earlier, later)).toContain('nodes/cp-2/reached');
   });
 
   test('--node keeps only steps of those nodes and waits for nothing outside', async () => {

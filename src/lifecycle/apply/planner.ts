@@ -3,14 +3,14 @@
  * since each step observes again before it acts.
  */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
-import { groupsOf, nodesInTurn } from '../../observe/facts/node-turns.ts';
+import { groupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { planAddonRemovals, planAddons, removalsFirst } from '../add-ons/index.ts';
 import {
   bootMediaFindings,
-  findingsOf,
+  observationFindings,
   newClusterFindings,
   planArrival,
   planBringUp,
@@ -33,7 +33,7 @@ import {
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { downgradeFindings } from '../core/plan/downgrades.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
-import { takesTurns } from '../core/plan/invariants.ts';
+import { countsTowardDisruptionLimit } from '../core/plan/invariants.ts';
 import { inventoryFindings } from '../core/plan/machines-not-in-file.ts';
 import { withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
@@ -51,7 +51,7 @@ import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membe
 import { planMetaWrites, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
 import { planPowerForInstalls } from '../power/index.ts';
 import {
-  etcdWayBack,
+  etcdRollbackFindings,
   newerReleaseFindings,
   olderMemberFindings,
   planKeepUpgrade,
@@ -78,7 +78,7 @@ const PASSES: readonly Pass[] = [
   blockedJoinFindings,
   (_, { findings }) => findings,
   (draft, { images }) => planUpgrades({ ...draft, input: { ...draft.input, images } }),
-  (draft, { lastTalos }) => etcdWayBack(draft, lastTalos),
+  (draft, { lastTalos }) => etcdRollbackFindings(draft, lastTalos),
   planKubeletRestarts,
   forEachNode((draft, { name }) => planUnstaging(draft, name)),
   planImageMatches,
@@ -102,7 +102,7 @@ const PASSES: readonly Pass[] = [
   ordering(untilTriesEnd),
   ordering(oneConfigAtATime),
   ordering(volumesAroundReboots),
-  ordering(inTurns),
+  ordering(sequenceDisruptions),
   ordering(unknownOnOneNodeFirst),
   planKubernetesStage,
   planReadBacks,
@@ -118,7 +118,7 @@ export function planCluster(given: PlanInput): Plan {
   const { cluster, observation, rendered } = input;
   const draft = draftOf(input);
   draft.findings.push(
-    ...findingsOf(cluster, observation, rendered, input.confirmed),
+    ...observationFindings(cluster, observation, rendered, input.confirmed),
     ...inventoryFindings(cluster, observation, draft.inventory),
     ...takeoverFindings(draft),
     ...hostFindings(cluster, observation),
@@ -141,10 +141,10 @@ function ordering(order: (draft: Draft) => readonly Step[]): Pass {
   return (draft) => void draft.steps.splice(0, Infinity, ...order(draft));
 }
 
-function inTurns({ input: { cluster, observation }, steps }: Draft): readonly Step[] {
+function sequenceDisruptions({ input: { cluster, observation }, steps }: Draft): readonly Step[] {
   return orderDisruptions(steps, cluster, {
-    isDisruptive: (step) => takesTurns(step, observation),
-    nodes: nodesInTurn(cluster, observation),
+    isDisruptive: (step) => countsTowardDisruptionLimit(step, observation),
+    nodes: nodesInRolloutOrder(cluster, observation),
     groupOf: groupsOf(cluster, observation),
   });
 }

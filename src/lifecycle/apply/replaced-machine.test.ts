@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { maintenance, secure } from '../../../test/support/step-table.ts';
 import { read } from '../../observe/facts/observation.ts';
-import { isOfOtherMachine } from '../../observe/inventory/machine-uuid.ts';
+import { belongsToOtherMachine } from '../../observe/inventory/machine-uuid.ts';
 
 const UUID = '4c4c4544-0051-3510-8052-b4c04f4e4c32';
 const identity = { identity: read({ macs: [], uuid: UUID }, 'test') };
@@ -14,6 +14,6 @@ test.each([
   ['none', undefined, false],
 ])('a Node with %s UUID', (_, systemUuid, isOther) => {
   const node = systemUuid === undefined ? {} : { systemUuid };
-  expect(isOfOtherMachine(maintenance('w-1', '1', identity), node)).toBe(isOther);
-  expect(isOfOtherMachine(secure('w-1', identity), node)).toBe(false);
+  expect(belongsToOtherMachine(maintenance('w-1', '1', identity), node)).toBe(isOther);
+  expect(belongsToOtherMachine(secure('w-1', identity), node)).toBe(false);
 });

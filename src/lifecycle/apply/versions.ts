@@ -70,12 +70,12 @@ function versionsIn(input: PlanInput): ClusterVersions {
   const runs =
     lowestControlPlane({ cluster, observation }) ?? (kubernetes.kind === 'read' ? kubernetes.value.version : undefined);
   if (runs === undefined) return { talos };
-  const isUnfinished = followers(input).some((version) => !isAtLeastMinor(version, minorOf(runs)));
+  const isUnfinished = laggingVersions(input).some((version) => !isAtLeastMinor(version, minorOf(runs)));
   return { talos, kubernetes: { runs, wants: tagOf(cluster.kubernetes), isUnfinished } };
 }
 
 /** The running kubelet and kube-proxy versions that are older than the file's. */
-function followers({ cluster, observation, rendered }: PlanInput): readonly string[] {
+function laggingVersions({ cluster, observation, rendered }: PlanInput): readonly string[] {
   const kubelets = cluster.nodes.flatMap(({ name }) => {
     const facts = nodeIn(observation, name)?.facts;
     if (facts === undefined || valueOf(facts.kubernetesParts) === undefined) return [];
@@ -121,13 +121,13 @@ function imagesAt(
       const last = images.get(node.name);
       if (last === undefined) return [];
       if (!nodes.includes(node.name)) return settled.has(node.name) ? [[node.name, last]] : [];
-      return [[node.name, imageOnTheWay(input, node, last, version)]];
+      return [[node.name, intermediateImage(input, node, last, version)]];
     }),
   );
 }
 
 /** The image for an intermediate version. A custom installer has only one version, so the plan then reports skipped versions. */
-function imageOnTheWay({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
+function intermediateImage({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
   if (compareVersions(version, last.talos) === 0) return last;
   const image = wantedImage(imageOf(cluster, { ...node, talos: version }));
   return image.installer === last.installer ? last : image;

@@ -76,7 +76,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(disk === undefined ? {} : { disk }),
       ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(without.length > 0 && { without }),
-      ...optional('form', earlierForm(draft, node)),
+      ...optional('form', olderConfigVersion(draft, node)),
       ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
@@ -90,7 +90,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
 }
 
 /** The older Talos version whose config format to use, if any. All control planes follow the first one, so that they get the same defaults. */
-function earlierForm(draft: Draft, node: NodeSpec): string | undefined {
+function olderConfigVersion(draft: Draft, node: NodeSpec): string | undefined {
   const { cluster, observation } = draft.input;
   const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
   return models.flatMap(({ name }) => olderInstall(nodeIn(observation, name), configOf(draft, name)) ?? [])[0];

@@ -7,7 +7,7 @@ import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, tablesOf } from '
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { whyNotStartedWith } from './older-install.ts';
@@ -36,7 +36,7 @@ export function olderInstall(seen: NodeObservation | undefined, config: string):
 }
 
 function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
-  return about(node, {
+  return findingAboutNode(node, {
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} has Talos ${talos} on its disk, and cannot start with that before its upgrade to ${node.talos}: ${why}`,
@@ -49,7 +49,7 @@ export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config
   const talos = valueOf(seen.facts.talos);
   if (talos === undefined || unknownKinds(kindsIn(config), talos).length === 0) return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       severity: 'warning',
       rule: 'boot-media-too-old',
       message: `${node.name} will wait in Talos ${talos}, which refuses its config for ${node.talos}`,
@@ -59,7 +59,7 @@ export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config
 }
 
 function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Finding {
-  return about(node, {
+  return findingAboutNode(node, {
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} waits in Talos ${talos}, which refuses its config for ${node.talos}: it does not know ${kinds.slice(0, 3).join(', ')}${kinds.length > 3 ? ` and ${kinds.length - 3} more` : ''}`,

@@ -4,11 +4,11 @@ import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from '../../observe/inventory/etcd.ts';
-import { alarmWords } from '../../observe/symptoms/etcd.ts';
+import { describeAlarm } from '../../observe/symptoms/etcd.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 interface Plane {
   readonly node: NodeSpec;
@@ -20,7 +20,7 @@ export function etcdFindings(cluster: Cluster, observation: Observation): readon
 }
 
 function alarmFindings(observation: Observation): readonly Finding[] {
-  return etcdAlarms(observation).map((alarm) => ({ ...byRule('etcd-alarm'), ...alarmWords(alarm) }));
+  return etcdAlarms(observation).map((alarm) => ({ ...byRule('etcd-alarm'), ...describeAlarm(alarm) }));
 }
 
 function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
@@ -62,7 +62,7 @@ function hasStopped({ facts }: NodeObservation): boolean {
 
 /** etcd never readmits a removed member, and Talos joins etcd only if the node has no etcd data. */
 function removedFinding({ node, seen }: Plane): Finding {
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('etcd-member-removed'),
     message: `${node.name} was removed from etcd and still has its old data, which keeps it from joining again`,
     hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
@@ -84,7 +84,7 @@ const RECOVER = '`ichor backup` saves what is left, and `ichor restore FILE` sta
 
 function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),
     message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none: no new etcd is bootstrapped beside it`,
     hint: [
@@ -96,7 +96,7 @@ function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
 }
 
 function leaderlessFinding({ node }: Plane): Finding {
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('etcd-without-majority'),
     message: `etcd on ${node.name} has no leader: most of its members are missing`,
     hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVER}`,

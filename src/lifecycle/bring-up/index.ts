@@ -19,7 +19,7 @@ export { bootMediaFindings, resetMediaFindings, unknownKinds } from './boot-medi
 export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';
 export { newClusterFindings } from './kept-machines.ts';
-export { findingsOf } from './machine-checks.ts';
+export { observationFindings } from './machine-checks.ts';
 export { planBringUp } from './plan-bring-up.ts';
 export { applyConfig } from './steps/apply-config.ts';
 export { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from './steps/bootstrap-etcd.ts';

@@ -6,7 +6,7 @@ import { plural } from '../../base/plural.ts';
 import {
   earlierCluster,
   hiddenEtcdText,
-  holdsOnText,
+  earlierClusterText,
   isConfigured,
   mayHideEtcd,
 } from '../../observe/facts/node-state.ts';
@@ -65,7 +65,7 @@ export function planReboot(draft: Draft, node: NodeSpec): void {
   reboot.add(draft, {
     node: node.name,
     args: { cni: cluster.network.cni.kind },
-    because: `${node.name} was kept: ${holdsOnText(observed)}`,
+    because: `${node.name} was kept: ${earlierClusterText(observed)}`,
     impact: 'reboot',
     preconditions: ['the new cluster answers and has a Node', 'it does not know this one'],
     facts: factDigests(draft, observed, ['bootId']),

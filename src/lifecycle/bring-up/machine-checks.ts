@@ -21,8 +21,8 @@ import type { Finding } from '../../spec/finding.ts';
 import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
-import { about } from '../core/step/node-finding.ts';
-import { strangerWords } from '../core/step/wrong-machine.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
+import { wrongMachineMessage } from '../core/step/wrong-machine.ts';
 import { checkLinks, rangeFindings, renumberingFindings, usedAddressFindings } from '../network/index.ts';
 import { isOff, machineFindings, unseenMachines } from '../vms/index.ts';
 import {
@@ -34,7 +34,7 @@ import {
 } from '../volumes/index.ts';
 import { etcdFindings } from './etcd-checks.ts';
 
-export function findingsOf(
+export function observationFindings(
   cluster: Cluster,
   observation: Observation,
   rendered: ReadonlyMap<string, WantedConfig>,
@@ -74,9 +74,9 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
   if (observed.reached.kind !== 'unreachable' || isOff(observed)) return [];
   const { ports = [], why, hint } = observed.reached;
   const [first] = ports;
-  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && isNameless(node))
+  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && lacksIdentity(node))
     return [
-      about(node, {
+      findingAboutNode(node, {
         severity: 'error',
         rule: 'no-identity',
         message: `${node.name} cannot be found: its address comes from DHCP, and nothing in the file identifies it`,
@@ -85,7 +85,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
     ];
   const isSilent = first !== undefined && hint === undefined;
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('node-unreachable'),
       message: `${node.name} is not reached: ${isSilent ? ports.map(describePort).join('; ') : why}`,
       ...(isSilent ? { hint: portHint(first.state) } : hint === undefined ? {} : { hint }),
@@ -94,14 +94,14 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
 }
 
 /** True if nothing identifies the machine, so waiting is useless. A VM id counts, since the VM gets a MAC when it is created. */
-function isNameless({ identity }: NodeSpec): boolean {
+function lacksIdentity({ identity }: NodeSpec): boolean {
   const { macs, uuid, serial, vmid } = identity;
   return macs.length === 0 && [uuid, serial, vmid].every((word) => word === undefined);
 }
 
 function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonly Finding[] {
   if (reached.kind !== 'foreign' && reached.kind !== 'mistaken') return [];
-  return [about(node, { severity: 'error', ...strangerWords(node.name, reached) })];
+  return [findingAboutNode(node, { severity: 'error', ...wrongMachineMessage(node.name, reached) })];
 }
 
 /** A container with the wrong Talos version is an error, so that it is not sent a config in another version's format. */
@@ -109,7 +109,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
   const runs = valueOf(observed.facts.talos);
   if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('container-upgrade'),
       message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
       hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or write \`talos: ${runs}\`.`,
@@ -122,7 +122,7 @@ export function diskFindings(cluster: Cluster, installing: InstallingNode): read
   return [
     ...installDiskFindings(installing),
     ...nodeIdFindings(installing.node, installing.observed, installing.config),
-    ...volumeRemarks(cluster, installing).map((remark) => about(installing.node, remark)),
+    ...volumeRemarks(cluster, installing).map((remark) => findingAboutNode(installing.node, remark)),
   ];
 }
 
@@ -132,7 +132,7 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
   switch (chosen.kind) {
     case 'missing':
       return [
-        about(node, {
+        findingAboutNode(node, {
           ...byRule('install-disk-missing'),
           message: `${node.name} has no disk to install to: ${chosen.why}`,
           hint: 'With such a selector the node takes its config and stays in maintenance. Correct `install.disk`.',
@@ -140,7 +140,7 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
       ];
     case 'ambiguous':
       return [
-        about(node, {
+        findingAboutNode(node, {
           // An installed machine already boots from its disk.
           severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
           rule: 'install-disk-ambiguous',
@@ -160,7 +160,7 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
   const links = valueOf(observed.facts.links);
   if (links === undefined) return [];
   if (observed.reached.kind === 'maintenance')
-    return checkLinks(cluster, node, links).map((remark) => about(node, remark));
+    return checkLinks(cluster, node, links).map((remark) => findingAboutNode(node, remark));
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
   // Talos silently accepts settings for a missing link. A missing MAC is an error only when the network is about to change.
@@ -172,7 +172,7 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
   return checkLinks(cluster, node, links)
     .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
     .map((remark) =>
-      about(node, {
+      findingAboutNode(node, {
         ...remark,
         severity: isChanging ? 'error' : 'warning',
         hint:
@@ -187,7 +187,7 @@ function configFindings(node: NodeSpec, observed: NodeObservation): readonly Fin
   if (observed.reached.kind !== 'secure') return [];
   if (observed.facts.config.kind === 'read') return rewriteFindings(node, observed.facts.config.value);
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('config-unread'),
       message: `${node.name}: its config cannot be compared with the file: ${observed.facts.config.why}`,
     }),
@@ -203,7 +203,7 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
   )
     return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('config-rewritten'),
       message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
       ...(node.role === 'controlplane' && {
@@ -255,7 +255,7 @@ function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly
 function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   if (valueOf(observed.facts.kubernetesNode)?.hasDiskPressure !== true) return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('node-disk-pressure'),
       message: `${node.name} has DiskPressure: images that are pulled there are evicted before they are used`,
       hint: '`ichor status --evidence` shows what fills the disk, and how to free space.',

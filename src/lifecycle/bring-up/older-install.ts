@@ -7,11 +7,11 @@ import { earlierReleases, runsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { objectionsTo } from '../../talos/validate/validate.ts';
+import { errorsByKnownRules } from '../../talos/validate/validate.ts';
 
 /** Returns the config in the first format that the given older Talos accepts. */
 export function configFor(talos: string, wanted: WantedConfig | undefined): string | undefined {
-  return wanted?.older?.().find((form) => objectionsTo(form, { talos, mode: 'metal' }).length === 0);
+  return wanted?.older?.().find((form) => errorsByKnownRules(form, { talos, mode: 'metal' }).length === 0);
 }
 
 /** Why the node cannot start with the Talos on its disk; undefined when it can. */

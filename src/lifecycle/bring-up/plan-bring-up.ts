@@ -1,10 +1,10 @@
 /** Plans the steps that turn configured nodes into a cluster: etcd, the Kubernetes API, and Ready Nodes. */
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { asks, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { requestConsent, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
-import { etcdText, hasLeftEtcd, isLeftLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
+import { etcdText, hasLeftEtcd, isAbandonedLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
 import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
 import { restartEtcd } from './steps/restart-etcd.ts';
 import { nodeReady } from './steps/node-ready.ts';
@@ -40,7 +40,7 @@ function planEtcd(draft: Draft): void {
     )
       continue;
     const etcd = valueOf(observed.facts.etcd);
-    const isLeft = etcd !== undefined && isLeftLearner(etcd, observation.at);
+    const isLeft = etcd !== undefined && isAbandonedLearner(etcd, observation.at);
     if (isLeft) planLeaving(draft, node, observed);
     if (isLeft || hasLeftEtcd(observed)) planRestart(draft, node, observed);
     joinEtcd.add(draft, {
@@ -110,7 +110,7 @@ function isGoneForGood(draft: Draft, node: string): boolean {
   if (seen?.facts.etcd.kind === 'read' || (seen?.reached.kind === 'maintenance' && !draft.barred.has(node)))
     return false;
   const loss = `etcd is bootstrapped without proof that ${node} has none`;
-  return asks(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
+  return requestConsent(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 
 function planKubernetes(draft: Draft): void {

@@ -22,7 +22,7 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
   const away = reached?.kind === 'unreachable' ? (reached.away ?? []) : [];
   const why = reached !== undefined && 'why' in reached ? reached.why : 'not observed yet';
   const hint = reached?.kind === 'unreachable' ? reached.hint : undefined;
-  const place = whereabouts(away, now);
+  const place = inferBootPhase(away, now);
   if (!installs && place === 'installing')
     return waitFor(
       `${node} to open its API with its config`,
@@ -78,7 +78,7 @@ export function awaitFirstAnswer(node: string, observed: NodeObservation | undef
       `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
       'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
     );
-  if (hint === undefined && whereabouts(away, now) === 'rebooting') return awaitReturn(node, observed, now);
+  if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return awaitReturn(node, observed, now);
   return {
     ...waitFor(
       `${node} to answer (${why})`,
@@ -89,9 +89,9 @@ export function awaitFirstAnswer(node: string, observed: NodeObservation | undef
   };
 }
 
-type Whereabouts = 'unknown' | 'unseen' | 'installing' | 'rebooting' | 'halted';
+type InferredBootPhase = 'unknown' | 'unseen' | 'installing' | 'rebooting' | 'halted';
 
-function whereabouts(away: readonly AwayPhase[], now: number): Whereabouts {
+function inferBootPhase(away: readonly AwayPhase[], now: number): InferredBootPhase {
   const last = away.at(-1);
   if (last === undefined) return 'unknown';
   if (!last.isUp && now - last.since < REBOOT_MS) return 'unknown';

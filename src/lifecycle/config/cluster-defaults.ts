@@ -20,7 +20,7 @@ export function defaultsLeftOut({ observation, rendered }: PlanInput, node: stri
 
 /** The `without` argument for a step that sends whole documents: the defaults that both this node and the others lack. */
 export function defaultsKeptOff(input: PlanInput, seen: NodeObservation): { readonly without?: readonly string[] } {
-  const without = defaultsLeftOut(input, seen.node).filter((name) => lacksOf(seen)?.includes(name) === true);
+  const without = defaultsLeftOut(input, seen.node).filter((name) => missingDefaults(seen)?.includes(name) === true);
   return without.length === 0 ? {} : { without };
 }
 
@@ -42,7 +42,7 @@ export function withClusterDefaults(observation: Observation): Observation {
 export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
   const lackedBeside = lackedByOthers(input.observation);
   const unlike = input.observation.nodes.flatMap((seen) => {
-    const [own, wanted] = [lacksOf(seen), input.rendered.get(seen.node)];
+    const [own, wanted] = [missingDefaults(seen), input.rendered.get(seen.node)];
     const more = lackedBeside(seen.node).filter((name) => own?.includes(name) === false);
     const names =
       more.length === 0 || wanted === undefined ? [] : unaskedDefaults(wanted).filter((name) => more.includes(name));
@@ -62,7 +62,9 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
 /** Returns a function that lists the defaults which at least half of a node's running peers lack. */
 function lackedByOthers({ nodes }: Observation): (node: string) => readonly string[] {
   const lacks = new Map(
-    nodes.flatMap((seen) => (lacksOf(seen) === undefined ? [] : [[seen.node, lacksOf(seen) ?? []] as const])),
+    nodes.flatMap((seen) =>
+      missingDefaults(seen) === undefined ? [] : [[seen.node, missingDefaults(seen) ?? []] as const],
+    ),
   );
   const counts = new Map<string, number>();
   for (const name of [...lacks.values()].flat()) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -76,6 +78,6 @@ function lackedByOthers({ nodes }: Observation): (node: string) => readonly stri
   };
 }
 
-function lacksOf({ facts }: NodeObservation): readonly string[] | undefined {
+function missingDefaults({ facts }: NodeObservation): readonly string[] | undefined {
   return valueOf(facts.configKinds)?.lacks;
 }

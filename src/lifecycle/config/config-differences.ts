@@ -2,7 +2,7 @@
 import { valueOf, type ConfigObservation, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { isOfImage } from './steps/match-image.ts';
+import { isImageRelated } from './steps/match-image.ts';
 import { takesChanges } from '../core/step/repairs.ts';
 
 /** `machine.sysctls.vm.max_map_count = 262144` */
@@ -17,9 +17,13 @@ export function changeText({ document, path, change, from, to }: ConfigDifferenc
 }
 
 /** False for a difference that another step kind applies, or that has no effect on a running node. */
-export function isForSending(difference: ConfigDifference, config: ConfigObservation): boolean {
+export function isSendable(difference: ConfigDifference, config: ConfigObservation): boolean {
   const { isInert, wasFound, isUndecided, awaitsUpgrade, place } = difference;
-  if ((isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) || place === undefined || isOfImage(config, difference))
+  if (
+    (isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) ||
+    place === undefined ||
+    isImageRelated(config, difference)
+  )
     return false;
   // Settings that were made on the node itself, or before the file existed, stay.
   return difference.change !== 'removed' || difference.mayGo === true;
@@ -35,7 +39,10 @@ export function isHostname({ document, path }: ConfigDifference): boolean {
  * True for a taint change that a config cannot apply. A registered Node ignores taints in its kubelet's config. A worker's kubelet may not
  * change its own taints either: Kubernetes rejects the whole write, so Talos could no longer label or cordon the Node.
  */
-export function isTaintOfRegistered(role: NodeSpec['role'] | undefined, { document, path }: ConfigDifference): boolean {
+export function isRegistrationOnlyTaint(
+  role: NodeSpec['role'] | undefined,
+  { document, path }: ConfigDifference,
+): boolean {
   if (document === 'v1alpha1' && /^machine\.kubelet\.extraConfig\.registerWithTaints\b/.test(path)) return true;
   if (document === 'KubeletConfig' && /^config\.registerWithTaints\b/.test(path)) return true;
   if (role === 'controlplane') return false;
@@ -48,6 +55,6 @@ export function networkChanges(observed: NodeObservation): readonly ConfigDiffer
   const config = valueOf(observed.facts.config);
   if (config === undefined || !takesChanges(observed)) return [];
   return config.differences.filter(
-    (difference) => difference.effect?.kind === 'network' && isForSending(difference, config),
+    (difference) => difference.effect?.kind === 'network' && isSendable(difference, config),
   );
 }

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { map, objects, text } from '../../kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 
-export async function endKubeVip({ objects: server }: KubernetesSession, node: string, signal: AbortSignal) {
+export async function deleteKubeVipPod({ objects: server }: KubernetesSession, node: string, signal: AbortSignal) {
   const place = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system' };
   const pods = await server.list(place, { signal });
   const pod = pods.find((candidate) => text(map(candidate, 'spec'), 'nodeName') === node && isKubeVip(candidate));

@@ -9,7 +9,7 @@ import { controlPlanes } from '../../spec/model.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { isPlannedChange } from '../core/step/step-kind.ts';
 
-const OF_VIP = /^Layer2VIPConfig\b|\bvip\b|\b(?:validSubnets|advertisedSubnets)\b/;
+const VIP_SETTINGS = /^Layer2VIPConfig\b|\bvip\b|\b(?:validSubnets|advertisedSubnets)\b/;
 
 /** Returns undefined if kube-vip can take the VIP once the planned steps are done. */
 export function heldVip(draft: Draft): Finding | undefined {
@@ -20,7 +20,7 @@ export function heldVip(draft: Draft): Finding | undefined {
     const isHeld = differences.some(
       (difference) =>
         difference.isInert !== true &&
-        OF_VIP.test(`${difference.document} ${difference.path}`) &&
+        VIP_SETTINGS.test(`${difference.document} ${difference.path}`) &&
         !isPlannedChange(draft, name, difference),
     );
     return isHeld ? [name] : [];

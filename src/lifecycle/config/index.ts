@@ -10,8 +10,8 @@ import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
 
 export { defaultsKeptOff, defaultsLeftOut, unlikeNodeFindings, withClusterDefaults } from './cluster-defaults.ts';
-export { changeText, isForSending, isHostname, isTaintOfRegistered, networkChanges } from './config-differences.ts';
-export { endKubeVip } from './end-kube-vip.ts';
+export { changeText, isSendable, isHostname, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
+export { deleteKubeVipPod } from './end-kube-vip.ts';
 export { heldVip } from './held-vip.ts';
 export { contentGaps, driftDifferences, lackedExtensions, nodeImageDrift, type NodeImageDrift } from './image-drift.ts';
 export { endRelease, moveVipAway } from './move-vip.ts';
@@ -24,7 +24,7 @@ export {
   sendPlannedChanges,
   withPlannedChanges,
 } from './steps/change-config.ts';
-export { isOfImage, neededNames, planImageMatches } from './steps/match-image.ts';
+export { isImageRelated, neededNames, planImageMatches } from './steps/match-image.ts';
 export { admit, changesWithReboot, offersReboot, planConfigReboots, storeForBoot } from './steps/reboot-for-config.ts';
 export { planManifestRestore } from './steps/restore-manifests.ts';
 export { offersManifests, syncManifests } from './steps/sync-manifests.ts';

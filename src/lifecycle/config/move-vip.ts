@@ -9,10 +9,10 @@ import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
-import { isTried, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { openNode, type OpenNode } from '../core/step/change-node.ts';
-import { endKubeVip } from './end-kube-vip.ts';
+import { deleteKubeVipPod } from './end-kube-vip.ts';
 import { readRunningConfig, tryConfig } from '../core/step/send-config.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
@@ -54,7 +54,7 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
     const api = context.kubernetes?.();
     return (
       api !== undefined &&
-      endKubeVip(api, node.name, context.signal).then(
+      deleteKubeVipPod(api, node.name, context.signal).then(
         () => true,
         () => false,
       )
@@ -69,7 +69,7 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
 export async function endRelease({ session, options }: OpenNode, { cluster }: StepContext): Promise<void> {
   const { vip } = cluster.network;
   const held = vip === undefined ? undefined : await readHeldConfigs(session, options);
-  if (vip === undefined || held?.persistent === undefined || !isTried(held)) return;
+  if (vip === undefined || held?.persistent === undefined || !isInTryMode(held)) return;
   if (withReleasedVip(held.persistent.text, vip) === held.active.text)
     await session.applyConfiguration({ config: held.persistent.text, mode: 'no-reboot' }, options);
 }

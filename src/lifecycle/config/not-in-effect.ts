@@ -12,7 +12,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { NETWORK_KEY } from '../../spec/first-boot-network.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Draft, NodeDifference } from '../core/step/draft.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** The facts that `notInEffectOn` uses. */
 export const EFFECT_FACTS: readonly FactName[] = ['ineffective', 'notInEffect', 'kubernetesNode', 'nodeDrift'];
@@ -44,7 +44,7 @@ export function firecrackerFindings({ input: { cluster, rendered, images, observ
         rendered.get(node.name)?.released !== undefined && (seen && valueOf(seen.facts.config))?.hasHeldParts !== true;
       if (!isHeld || node.image.factory !== undefined || isCustomInstaller(images?.get(node.name)?.installer ?? ''))
         return [];
-      return about(node, {
+      return findingAboutNode(node, {
         ...byRule('not-in-effect'),
         message: `${node.name}: kata-fc is not in effect until it has an installer with Firecracker, which no official extension has`,
         hint: 'Name one with `image: {installer: …}`.',
@@ -103,7 +103,7 @@ function unreadFindings(node: NodeSpec, { facts }: NodeObservation): readonly Fi
   const failed = [facts.ineffective, facts.notInEffect].find((fact) => fact.kind === 'unread');
   if (failed === undefined || facts.config.kind === 'unread') return [];
   const message = `${node.name}: Ichor cannot tell whether its settings are in effect: ${failed.why}`;
-  return [about(node, { ...byRule('effect-unread'), message })];
+  return [findingAboutNode(node, { ...byRule('effect-unread'), message })];
 }
 
 function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
@@ -112,7 +112,7 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
     vm?.kind === 'absent'
       ? [`its \`proxmox\` keys are not in effect until \`vmid\` names its VM: there is no VM ${vm.vmid}`]
       : (vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`);
-  return texts.map((text) => about(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
+  return texts.map((text) => findingAboutNode(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }
 
 /** Reports a reserved address that the node does not have. Ichor's config does not assign such addresses. */
@@ -124,7 +124,7 @@ function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Fi
   if (held.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip)) return [];
   const giver = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
   const message = `${node.name}: the address ${address.ip} is not in effect until ${giver} assigns it: the node has ${held.join(', ')}`;
-  return [about(node, { ...byRule('not-in-effect'), message })];
+  return [findingAboutNode(node, { ...byRule('not-in-effect'), message })];
 }
 
 /** META key 10 has a step of its own. */
@@ -149,5 +149,5 @@ function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonl
     ...missing.map(
       ({ key }) => `META key ${key} is not in effect until the node is installed from its new boot medium`,
     ),
-  ].map((text) => about(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
+  ].map((text) => findingAboutNode(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }

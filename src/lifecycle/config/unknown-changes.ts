@@ -2,8 +2,8 @@
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Consent } from '../core/consent/consent.ts';
-import { isForSending } from './config-differences.ts';
-import { asks, type Draft } from '../core/step/draft.ts';
+import { isSendable } from './config-differences.ts';
+import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { takesChanges } from '../core/step/repairs.ts';
 
 /** One consent covers a document kind, or a field of the first document, on all nodes. */
@@ -22,8 +22,8 @@ export function consentedUnknownChanges(
   const config = valueOf(observed.facts.config);
   if (config === undefined || !takesChanges(observed)) return [];
   return config.differences.filter(({ awaitsUpgrade, ...difference }) => {
-    if (difference.effect?.kind !== 'unknown' || !isForSending(difference, config)) return false;
-    const isAllowed = asks(draft, unknownChangeConsent(difference));
+    if (difference.effect?.kind !== 'unknown' || !isSendable(difference, config)) return false;
+    const isAllowed = requestConsent(draft, unknownChangeConsent(difference));
     return mayTry() && isAllowed && awaitsUpgrade !== true;
   });
 }

@@ -9,11 +9,18 @@ import { saveKept } from './precautions/save-kept.ts';
 import { uncordon } from './precautions/uncordon.ts';
 import { verifyBackup } from './precautions/verify-backup.ts';
 
-export { SKIP_WINDOW, skippedGates, wordOf, wordsFor, type Consent, type PlannedConsent } from './consent/consent.ts';
+export {
+  SKIP_WINDOW,
+  skippedGates,
+  consentToken,
+  consentTokens,
+  type Consent,
+  type PlannedConsent,
+} from './consent/consent.ts';
 export { GivenConsents } from './consent/given-consents.ts';
 export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
-export { isDisruption, takesTurns } from './plan/invariants.ts';
+export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
 export { leftReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';

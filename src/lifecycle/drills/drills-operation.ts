@@ -6,7 +6,7 @@ import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Measurement, Operation, Run } from '../core/runner/operation.ts';
 import { draftOf } from '../core/step/draft.ts';
-import { notAgain, planBoot, reboot, restartNode } from '../power/index.ts';
+import { wouldRepeatHint, planBoot, reboot, restartNode } from '../power/index.ts';
 import { watchDrill } from './drill-node.ts';
 import { readVip, releaseVip, type VipHolder } from './steps/release-vip.ts';
 
@@ -14,7 +14,7 @@ export function drillNode({ node }: { readonly node: string }): Operation {
   return {
     ...reboot({ node }),
     command: 'ichor drill node',
-    stoppedHint: notAgain('drill'),
+    stoppedHint: wouldRepeatHint('drill'),
     plan: (input) =>
       planOnNode(input, node, (draft) => {
         draft.inventory.target(node);

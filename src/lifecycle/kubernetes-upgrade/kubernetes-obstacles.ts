@@ -3,7 +3,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
 import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -11,13 +11,13 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
-interface MovingPart {
+interface UpgradingComponent {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
-  readonly seen: KubernetesPart;
+  readonly seen: KubernetesComponentState;
 }
 
-export function obstaclesTo(input: PlanInput, due: readonly MovingPart[], version: string): readonly Finding[] {
+export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[], version: string): readonly Finding[] {
   const { observation } = input;
   const moving = new Set(
     due.flatMap(({ seen, observed }) =>

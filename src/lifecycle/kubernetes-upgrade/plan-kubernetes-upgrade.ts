@@ -4,12 +4,12 @@
  */
 import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
-import type { ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import type { ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
 import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
-import type { KubernetesPart } from '../../observe/facts/kubernetes-parts.ts';
-import { nodesInTurn } from '../../observe/facts/node-turns.ts';
+import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
+import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { isOfManifest } from '../../observe/machine-config/inert-differences.ts';
+import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
 import { isImageOf, kubernetesImages, type ImagePart } from '../../observe/machine-config/kubernetes-images.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -24,7 +24,7 @@ import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
 import { pullKubernetes } from './steps/pull-kubernetes.ts';
 import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 
-export const PARTS_IN_ORDER: readonly ImagePart[] = [
+export const COMPONENT_ORDER: readonly ImagePart[] = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
@@ -36,7 +36,7 @@ export const PARTS_IN_ORDER: readonly ImagePart[] = [
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (whyNotUp(cluster, observation) !== undefined) return [];
-  const due = dueParts(draft, version);
+  const due = componentsToUpgrade(draft, version);
   // Postpone the whole upgrade: a partial one could leave API servers on two versions for days.
   if (due.some(({ node }) => whyNotChanged(cluster, observation, node.name) !== undefined)) return [];
   const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
@@ -66,8 +66,9 @@ export function laterKubernetesFindings(draft: Draft, version: string | undefine
   const outdated = outdatedManifests(observation);
   // A planned config change may remove an unsupported argument.
   if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
-  const isRefusedNow = version !== undefined && obstaclesTo(draft.input, dueParts(draft, version), version).length > 0;
-  const due = isRefusedNow ? [] : dueParts(draft, last);
+  const isRefusedNow =
+    version !== undefined && obstaclesTo(draft.input, componentsToUpgrade(draft, version), version).length > 0;
+  const due = isRefusedNow ? [] : componentsToUpgrade(draft, last);
   const later = due.length === 0 ? [] : obstaclesTo(draft.input, due, last);
   return [
     ...later.map((finding): Finding => ({
@@ -139,7 +140,10 @@ function switchedOff({ input }: Draft): readonly Finding[] {
 function removedManifests({ input }: Draft): readonly Finding[] {
   const isRemoved = input.observation.nodes
     .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
-    .some((difference) => isOfManifest(difference) && difference.change === 'removed' && difference.mayGo === true);
+    .some(
+      (difference) =>
+        isInlineManifestChange(difference) && difference.change === 'removed' && difference.mayGo === true,
+    );
   if (!isRemoved) return [];
   const message =
     'an inline manifest is removed from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
@@ -153,7 +157,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
 }
 
 /** Lists the objects that the sync is expected to update, including kube-proxy, whose manifest gets the new version during the upgrade. */
-function updated(manifests: readonly ManifestLook[], version?: string): readonly Finding[] {
+function updated(manifests: readonly ManifestStatus[], version?: string): readonly Finding[] {
   const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
     const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
     const next = isProxy ? imageAt(wantedImage, version) : wantedImage;
@@ -186,7 +190,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
 }
 
 /** Lists the objects that the sync skips, with the owners who must update them. */
-function leftAlone({ input }: Draft, manifests: readonly ManifestLook[]): readonly Finding[] {
+function leftAlone({ input }: Draft, manifests: readonly ManifestStatus[]): readonly Finding[] {
   const { missingObjects } = input.observation;
   const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
   return manifests
@@ -206,29 +210,29 @@ function keptImage(image: string | undefined, wanted: string | undefined): strin
   return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}; Talos' manifest has ${wanted})`;
 }
 
-interface DuePart {
+interface ComponentUpgrade {
   readonly name: ImagePart;
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly image: string;
   readonly from: string;
-  readonly seen: KubernetesPart;
+  readonly seen: KubernetesComponentState;
 }
 
 /** The components to upgrade, in upgrade order. */
-function dueParts(draft: Draft, version: string): readonly DuePart[] {
+function componentsToUpgrade(draft: Draft, version: string): readonly ComponentUpgrade[] {
   const { cluster, observation } = draft.input;
-  const nodes = nodesInTurn(cluster, observation).toSorted(
+  const nodes = nodesInRolloutOrder(cluster, observation).toSorted(
     (one, other) => Number(one.role === 'worker') - Number(other.role === 'worker'),
   );
   const wanted = new Map(nodes.map(({ name }) => [name, kubernetesImages(configOf(draft, name))]));
-  const due = PARTS_IN_ORDER.flatMap((name) =>
-    nodes.flatMap((node): readonly DuePart[] => {
+  const due = COMPONENT_ORDER.flatMap((name) =>
+    nodes.flatMap((node): readonly ComponentUpgrade[] => {
       const observed = nodeIn(observation, node.name);
       const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((part) => part.name === name);
       const last = wanted.get(node.name)?.get(name);
       if (observed === undefined || seen === undefined || last === undefined || draft.barred.has(node.name)) return [];
-      const image = onTheWay(last, version);
+      const image = stageImage(last, version);
       const running = runningVersion(seen, observed);
       const from = running ?? imageVersion(seen.wantedImage) ?? seen.wantedImage;
       if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
@@ -239,7 +243,7 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
   );
   // A restarting static pod briefly reports no image, and an unregistered kubelet no version. An upgrade waits for them, but they alone do not
   // trigger one.
-  const isStarting = ({ seen, image, observed }: DuePart): boolean =>
+  const isStarting = ({ seen, image, observed }: ComponentUpgrade): boolean =>
     (seen.name === 'kubelet'
       ? runningVersion(seen, observed) === undefined
       : seen.isReady === false && seen.runningImage === undefined) && seen.wantedImage === image;
@@ -247,7 +251,7 @@ function dueParts(draft: Draft, version: string): readonly DuePart[] {
 }
 
 /** The file's image, retagged to `version` in an intermediate stage. */
-function onTheWay(last: string, version: string): string {
+function stageImage(last: string, version: string): string {
   const wanted = imageVersion(last);
   return wanted === undefined || compareVersions(wanted, version) <= 0 ? last : imageAt(last, version);
 }
@@ -256,7 +260,7 @@ function isNewer(from: string, version: string): boolean {
   return /^v\d/.test(from) && compareVersions(from, version) > 0;
 }
 
-function runningVersion(part: KubernetesPart, { facts }: NodeObservation): string | undefined {
+function runningVersion(part: KubernetesComponentState, { facts }: NodeObservation): string | undefined {
   if (part.name === 'kubelet') return valueOf(facts.kubernetesNode)?.kubelet;
   return imageVersion(part.name === 'kube-proxy' ? part.wantedImage : (part.runningImage ?? ''));
 }
@@ -266,7 +270,7 @@ function isReached({ input }: Draft, node: string): boolean {
 }
 
 interface Pulls {
-  readonly due: readonly DuePart[];
+  readonly due: readonly ComponentUpgrade[];
   readonly version: string;
   readonly before: readonly string[];
 }
@@ -296,7 +300,7 @@ function planPulls(draft: Draft, { due, version, before }: Pulls): readonly stri
 }
 
 interface PartStep {
-  readonly part: DuePart;
+  readonly part: ComponentUpgrade;
   readonly version: string;
   readonly after: readonly string[];
 }

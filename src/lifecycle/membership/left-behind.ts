@@ -8,9 +8,9 @@ import { runningMachineOf } from '../../observe/inventory/etcd.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { confirmText, wordOf } from '../core/consent/consent.ts';
-import { asks, planned, type Draft } from '../core/step/draft.ts';
-import { about } from '../core/step/node-finding.ts';
+import { confirmText, consentToken } from '../core/consent/consent.ts';
+import { requestConsent, planned, type Draft } from '../core/step/draft.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import { deleteNode, removeMember } from './steps/leave-cluster.ts';
 
 export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname }: EtcdMember): void {
@@ -72,8 +72,9 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     if (!former || former === node.name || (binding.registered?.name === former && !binding.replaces)) return [];
     const message = `${node.name} is to get the address of ${former}, which is a member of etcd and not in the file`;
     const loss = `${former} is removed from etcd and Kubernetes, since ${node.name} gets its address`;
-    if (asks(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' })) return [];
-    return about(node, {
+    if (requestConsent(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' }))
+      return [];
+    return findingAboutNode(node, {
       ...byRule('address-of-a-member'),
       message,
       hint: `${confirmText([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
@@ -90,7 +91,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
     const loss = `the member ${name}, whose name a worker has now, is removed from etcd`;
     const consent = { action: 'forget', subject: `member/${name}`, node: name, loss, need: 'optional' } as const;
-    if (isThere && !isRunning && asks(draft, consent)) {
+    if (isThere && !isRunning && requestConsent(draft, consent)) {
       addMemberRemoval(draft, spec, member);
       return [];
     }
@@ -100,7 +101,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
         message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
         hint: isRunning
           ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(name)}\`.`
-          : `When that control plane is gone for good, ${confirmText([wordOf(consent)], 'ichor apply')} takes it off etcd's list.`,
+          : `When that control plane is gone for good, ${confirmText([consentToken(consent)], 'ichor apply')} takes it off etcd's list.`,
       },
     ];
   });

@@ -3,13 +3,13 @@ import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** The warning for a node that is wiped without a reset, and comes back with `config`. */
 export function stalePeerFindings(node: NodeSpec, config: string): readonly Finding[] {
   if (!enablesKubeSpan(config)) return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('kubespan-stale-peer'),
       message: `${node.name} is wiped without a reset, so KubeSpan may send its traffic to its former identity for up to 30 minutes`,
       hint: 'The discovery service forgets that identity by itself. If the run times out meanwhile, run it again then.',

@@ -5,7 +5,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import { isOfEndpoint, isOfIssuer } from '../../observe/facts/new-endpoint.ts';
+import { isEndpointChange, isIssuerChange } from '../../observe/facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
@@ -14,8 +14,8 @@ import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { isInside } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { confirmText, type ConsentWord } from '../core/consent/consent.ts';
-import { about } from '../core/step/node-finding.ts';
+import { confirmText, type ConsentToken } from '../core/consent/consent.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export function renumberingFindings(
   cluster: Cluster,
@@ -25,18 +25,18 @@ export function renumberingFindings(
   const moves = movesOf(cluster, observation).filter(({ isBegun }) => !isBegun);
   const reserved = reservationFindings(cluster, observation);
   const tokens = tokenFindings(cluster, observation);
-  const outside = outsideOf(cluster, observation, moves).map((message): Finding => ({
+  const outside = externalChanges(cluster, observation, moves).map((message): Finding => ({
     ...byRule('move-outside'),
     message,
   }));
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
   const unnamed = moves
     .filter(({ node }) => !confirmed.has(`move:${node.name}`))
-    .map(({ node }): ConsentWord => `move:${node.name}`);
+    .map(({ node }): ConsentToken => `move:${node.name}`);
   return [
-    ...moves.flatMap((move) => hindranceOf(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
+    ...moves.flatMap((move) => moveBlocker(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
     ...hiddenNodes(cluster, observation).map((node) =>
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('renumbering-unseen'),
         message: `${node.name} is not reached, and may still have its old address`,
         hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
@@ -47,25 +47,25 @@ export function renumberingFindings(
   ];
 }
 
-interface Circumstances {
+interface MoveContext {
   readonly cluster: Cluster;
   readonly observation: Observation;
   readonly moves: readonly NodeMove[];
   /** The consents that are missing. */
-  readonly unnamed: readonly ConsentWord[];
+  readonly unnamed: readonly ConsentToken[];
   readonly confirmed: ReadonlySet<string>;
 }
 
 /** Why the node does not move in this run, or not yet. */
-function hindranceOf(
+function moveBlocker(
   { node, from, to }: NodeMove,
-  { cluster, observation, moves, unnamed, confirmed }: Circumstances,
+  { cluster, observation, moves, unnamed, confirmed }: MoveContext,
 ): Finding | undefined {
   const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
   const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
   if (holder !== undefined) {
     const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(`move:${holder}`));
-    return about(node, {
+    return findingAboutNode(node, {
       ...byRule('address-taken'),
       message: `${where}, which ${holder} has at present`,
       hint: isLeaving
@@ -75,7 +75,7 @@ function hindranceOf(
   }
   const unrest = whyNotDisrupted(cluster, observation, node.name);
   if (unrest !== undefined)
-    return about(node, {
+    return findingAboutNode(node, {
       ...byRule('renumbered'),
       message: where,
       hint: `Nothing is planned for it: ${unrest}.`,
@@ -83,7 +83,7 @@ function hindranceOf(
   if (confirmed.has(`move:${node.name}`)) return undefined;
   const [first] = unnamed;
   const reboots = missingReboots(observation, moves, confirmed);
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('renumbered'),
     message: where,
     // Show the hint only once, since it covers all the nodes.
@@ -101,7 +101,7 @@ function missingReboots(
   { nodes }: Observation,
   moves: readonly NodeMove[],
   confirmed: ReadonlySet<string>,
-): readonly ConsentWord[] {
+): readonly ConsentToken[] {
   return nodes.flatMap(({ node, facts }) => {
     const isMoving = moves.some((move) => move.node.name === node);
     const needsReboot = valueOf(facts.config)?.differences.some(
@@ -126,7 +126,7 @@ function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeS
 function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const [former] = controlPlanes(cluster).flatMap((node) => {
     const seen = nodeIn(observation, node.name);
-    const issuer = (seen && valueOf(seen.facts.config))?.differences.find(isOfIssuer)?.from;
+    const issuer = (seen && valueOf(seen.facts.config))?.differences.find(isIssuerChange)?.from;
     if (issuer === undefined) return [];
     return configOf(cluster, node)?.kubernetes.parts.apiServer.args['service-account-issuer'] === undefined
       ? issuer
@@ -150,7 +150,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     const config = observed === undefined ? undefined : valueOf(observed.facts.config);
     if (node.address.kind !== 'reserved') return [];
     if (observed?.reached.kind === 'maintenance' && observed.reached.address !== node.address.ip)
-      return about(node, {
+      return findingAboutNode(node, {
         ...byRule('reservation-differs'),
         message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
         hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
@@ -158,7 +158,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     if (observed?.reached.kind !== 'secure') return [];
     const isAsking = config?.differences.some(({ effect }) => effect?.kind === 'network') === false;
     if (!isAsking || addresses === undefined || addresses.includes(node.address.ip)) return [];
-    return about(node, {
+    return findingAboutNode(node, {
       ...byRule('reservation-differs'),
       message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
       hint: `Change the reservation there, then \`ichor reboot ${shellWord(node.name)}\`.`,
@@ -167,11 +167,11 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
 }
 
 /** Lists the changes that the user must make outside the cluster, including the move's prerequisites. */
-function outsideOf(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
+function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
   const { endpoint, network } = cluster;
   const planes = moves.filter(({ node }) => node.role === 'controlplane');
   const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
-  const formerEndpoint = differences.find(isOfEndpoint)?.from;
+  const formerEndpoint = differences.find(isEndpointChange)?.from;
   const formerVip = runningVip(differences);
   const { subnet } = network;
   const isElsewhere =

@@ -4,7 +4,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   if (observation.kubernetes.kind === 'unread') return [];
@@ -18,7 +18,7 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
   return cluster.nodes
     .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'maintenance')
     .map((node) =>
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('ranges-differ'),
         message: `${node.name} would join with other ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} than the cluster has`,
         hint: 'Write the values of the running cluster into `network`: the plan shows them.',

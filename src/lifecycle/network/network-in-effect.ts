@@ -12,10 +12,13 @@ import { describeSelector } from '../../talos/effective/links.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 
 /** Describes the addresses and routes that the tried config adds but the node lacks. */
-export async function missingOfTried({ session, options }: OpenNode, held: HeldConfigs): Promise<readonly string[]> {
-  const before = partsOf(held.persistent?.text ?? held.active.text);
+export async function missingAddressesAndRoutes(
+  { session, options }: OpenNode,
+  held: HeldConfigs,
+): Promise<readonly string[]> {
+  const before = addressesAndRoutes(held.persistent?.text ?? held.active.text);
   // Include addresses and routes that moved to another link, which may not exist.
-  const added = partsOf(held.active.text)
+  const added = addressesAndRoutes(held.active.text)
     .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
     .map(({ text }) => text);
   if (added.length === 0) return [];
@@ -30,7 +33,7 @@ export async function missingOfTried({ session, options }: OpenNode, held: HeldC
   return added.filter((part) => !present.has(part));
 }
 
-function partsOf(config: string): readonly { readonly link: string; readonly text: string }[] {
+function addressesAndRoutes(config: string): readonly { readonly link: string; readonly text: string }[] {
   return effectiveConfig(configValues(config) ?? []).links.flatMap(({ selector, addresses, routes }) =>
     [...addresses.map(addressText), ...routes.map(({ network, gateway }) => routeText(network, gateway))].map(
       (text) => ({ link: describeSelector(selector), text }),

@@ -8,7 +8,7 @@ import { canonicalIp } from '../../spec/ip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { routeKind } from '../../talos-api/resources/network.ts';
-import { waysOutOf } from '../../observe/probes/network-tests.ts';
+import { gatewaysAndResolvers } from '../../observe/probes/network-tests.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 
 const DEFAULT_METRIC = 1024;
@@ -18,7 +18,9 @@ export async function withGatewaysPreferred(
   { session, options }: OpenNode,
   { active, persistent = active }: HeldConfigs,
 ): Promise<string | undefined> {
-  const [before = [], wanted = []] = [persistent, active].map(({ text }) => waysOutOf(text).gateways.map(canonicalIp));
+  const [before = [], wanted = []] = [persistent, active].map(({ text }) =>
+    gatewaysAndResolvers(text).gateways.map(canonicalIp),
+  );
   const added = wanted.filter((gateway) => !before.includes(gateway));
   if (added.length === 0) return undefined;
   const foreign = (await readAll(session, routeKind, options)).filter(

@@ -8,12 +8,12 @@ import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { readAddresses } from '../../observe/facts/identity.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { settingDifferences } from '../../observe/machine-config/diff.ts';
-import { testWaysOut } from '../../observe/probes/network-tests.ts';
+import { testOutboundNetwork } from '../../observe/probes/network-tests.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { openNode, specOf, type OpenNode } from '../core/step/change-node.ts';
-import { missingOfTried } from './network-in-effect.ts';
+import { missingAddressesAndRoutes } from './network-in-effect.ts';
 import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
@@ -27,14 +27,14 @@ export async function keepTriedConfig(
   const trial = await openTrial(name, context);
   if (trial === undefined) return { kind: 'retry', why: `${name} to take a new connection` };
   const { node, held } = trial;
-  if (held === undefined || !isTried(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
+  if (held === undefined || !isInTryMode(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
   const goal = { config: held.active.text, nodeName };
   const preferred = await withGatewaysPreferred(node, held);
   if (preferred === undefined) return keepIfWorking(node, held, goal, context);
   context.report(`${name} has its old gateway from its platform too, so it tries the new one with a better metric`);
   await node.session
     .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
-    .catch(unlessCutOff);
+    .catch(ignoreConnectionLoss);
   return tryInstead(name, preferred, goal, context);
 }
 
@@ -61,15 +61,15 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
   const { clock, signal } = context;
   let [why, isSent] = [`${name} to answer by its new gateway`, false];
   for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
-    const { node, held } = (await openTrial(name, context).catch(unlessCutOff)) ?? {};
+    const { node, held } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};
     if (node === undefined || held === undefined) continue;
     if (!isSent) {
-      if (isTried(held)) continue;
+      if (isInTryMode(held)) continue;
       isSent = true;
-      await tryConfig(node, variant).catch(unlessCutOff);
+      await tryConfig(node, variant).catch(ignoreConnectionLoss);
       continue;
     }
-    if (!isTried(held)) break;
+    if (!isInTryMode(held)) break;
     const outcome = await keepIfWorking(node, held, goal, context);
     if (outcome.kind !== 'retry') return outcome;
     why = outcome.why;
@@ -80,7 +80,7 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
 }
 
 /** A change of the network may swallow the answer to the call that made it. */
-function unlessCutOff(reason: unknown): undefined {
+function ignoreConnectionLoss(reason: unknown): undefined {
   if (isTalosError(reason, 'unreachable', 'deadline')) return undefined;
   throw reason;
 }
@@ -98,13 +98,13 @@ async function keepIfWorking(
       kind: 'retry',
       why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
     };
-  const missing = await missingOfTried(node, held);
+  const missing = await missingAddressesAndRoutes(node, held);
   if (missing.length > 0)
     return {
       kind: 'retry',
       why: `${name} to have ${missing.join(' and ')} (is the link there, and the gateway in its network?)`,
     };
-  const results = await testWaysOut(node, held, context.clock.now());
+  const results = await testOutboundNetwork(node, held, context.clock.now());
   for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
   if (await closesApiServer(name, held, context))
     return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };

@@ -6,7 +6,7 @@ import { otherAddressProblem, staticAddresses } from '../../spec/lint/second-add
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** Ignores static addresses from the file, which `ichor check` covers. */
 export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
@@ -26,5 +26,5 @@ export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }:
     kubelet: byNode.filter(isUnwritten),
     etcd: byEtcd.filter(isUnwritten),
   });
-  return problem === undefined ? [] : [about(node, problem)];
+  return problem === undefined ? [] : [findingAboutNode(node, problem)];
 }

@@ -21,12 +21,12 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
 import { planUnstaging } from '../config/index.ts';
-import { asks, configOf, planned, reachedDigest, type Draft } from '../core/step/draft.ts';
+import { requestConsent, configOf, planned, reachedDigest, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { stalePeerFindings } from '../membership/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { askWithoutCluster, refuseStoredName } from './plan-power.ts';
-import { bootOf } from './steps/boot-again.ts';
+import { captureBootState } from './steps/boot-again.ts';
 import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep, type CutArguments } from './steps/power-off.ts';
@@ -46,7 +46,9 @@ export function planPowerOn(draft: Draft, name: string, because = 'you ask for i
   if (isAnswering(seen) || reportedPower(seen) === 'on') return;
   const plug = methods.find(({ reading }) => reading?.isCut === true);
   const args =
-    plug === undefined ? argumentsOf(machine, 'power it on', ({ can }) => can.includes('on')) : titled(machine, plug);
+    plug === undefined
+      ? powerMethodArguments(machine, 'power it on', ({ can }) => can.includes('on'))
+      : toPowerArguments(machine, plug);
   powerOnStep.add(draft, {
     node: name,
     args,
@@ -66,7 +68,7 @@ export function planPowerOff(
 ): readonly Finding[] {
   const machine = switchable(draft, name);
   if (reportedPower(machine.seen) === 'off') return [];
-  const how = argumentsOf(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
+  const how = powerMethodArguments(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
     can.includes(soft ? 'shutDown' : 'off'),
   );
   const { args, findings } = prepareCut(draft, machine, { action: 'stop', force });
@@ -88,17 +90,17 @@ export function planPowerCycle(
   const { seen, node } = machine;
   const isOff = reportedPower(seen) === 'off';
   const restarts = (): PowerArguments =>
-    argumentsOf(
+    powerMethodArguments(
       machine,
       isOff ? 'power it on' : 'cut its power',
       ({ can, reading }) => can.includes(isOff ? 'on' : 'off') || reading?.isCut === true,
     );
-  const how = choice === undefined ? restarts() : chooserOf(machine, choice);
+  const how = choice === undefined ? restarts() : bootMethodArguments(machine, choice);
   if (choice !== undefined && (force || !isTarget(machine))) restarts();
   if (isTarget(machine)) refuseStoredName(seen);
   const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
   // A hung node may not report its boot id.
-  const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? bootOf(draft, machine) : {};
+  const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? captureBootState(draft, machine) : {};
   powerCycleStep.add(draft, {
     ...cutSketch(draft, machine),
     ...optional('because', because),
@@ -122,7 +124,7 @@ function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): r
   const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
   const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` ends a halt, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
   if (!isTarget(machine)) return [{ ...byRule('medium-halts'), message, hint, node: node.name }];
-  asks(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
+  requestConsent(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
   return [];
 }
 
@@ -169,8 +171,8 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'etcd has no majority without it, so its disk may have the last copy',
       'Bring the other control planes back first, or see `ichor restore`.',
     );
-  argumentsOf(machine, 'cut its power', ({ can }) => can.includes('off'));
-  const how = chooserOf(machine, { source: from });
+  powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off'));
+  const how = bootMethodArguments(machine, { source: from });
   const cut = { was: 'silent', isPlane, force: true, repairs: true } as const;
   const destroys = [
     `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
@@ -221,7 +223,11 @@ function switchable({ inventory, input: { cluster, observation } }: Draft, name:
 }
 
 /** Picks the first capable power method that answers. Falls back to asking the user only if no method is capable. */
-function argumentsOf(machine: Switchable, work: string, isAble: (method: MethodReport) => boolean): PowerArguments {
+function powerMethodArguments(
+  machine: Switchable,
+  work: string,
+  isAble: (method: MethodReport) => boolean,
+): PowerArguments {
   const able = machine.methods.filter(isAble);
   const usable = able.find(({ failure }) => failure === undefined);
   const failure = usable === undefined ? able[0]?.failure : undefined;
@@ -231,19 +237,22 @@ function argumentsOf(machine: Switchable, work: string, isAble: (method: MethodR
     throw new IchorError('unsupported', `no power method of ${machine.node.name} can ${work}`, {
       hint: 'Add one under `power`, or remove `manual: false` to be asked.',
     });
-  return titled(machine, usable);
+  return toPowerArguments(machine, usable);
 }
 
-function chooserOf(machine: Switchable, { source }: BootChoice): PowerArguments {
+function bootMethodArguments(machine: Switchable, { source }: BootChoice): PowerArguments {
   const isAble = ({ boots }: MethodReport): boolean => boots.includes(source);
   if (machine.node.proxmox?.api !== undefined && !machine.methods.some(isAble))
     throw new IchorError('unsupported', `${machine.node.name} is a VM, and Proxmox has no one-time boot`, {
       hint: `\`ichor rebuild --node ${shellWord(machine.node.name)}\` gives it a new system disk.`,
     });
-  return argumentsOf(machine, `boot it from ${source}`, isAble);
+  return powerMethodArguments(machine, `boot it from ${source}`, isAble);
 }
 
-function titled({ node: { power = DEFAULT_POWER } }: Switchable, by: MethodReport | undefined): PowerArguments {
+function toPowerArguments(
+  { node: { power = DEFAULT_POWER } }: Switchable,
+  by: MethodReport | undefined,
+): PowerArguments {
   return {
     by: by === undefined ? 'hand' : METHOD_TITLES[by.method],
     bootMs: power.bootMs,
@@ -291,6 +300,6 @@ function prepareCut(
         ? registered?.ready === true && 'does not answer, but Kubernetes reports it Ready'
         : 'does not answer, and neither does the Kubernetes API';
   const loss = `${name} ${risk}: whatever runs on it loses its power without a drain`;
-  if (mayServe && risk !== false) asks(draft, { action, subject: name, node: name, loss, need: 'required' });
+  if (mayServe && risk !== false) requestConsent(draft, { action, subject: name, node: name, loss, need: 'required' });
   return { args: { was: isAnswering(seen) ? 'other' : 'silent', isPlane, force, repairs: true }, findings: [] };
 }

@@ -13,10 +13,10 @@ import { isHostname, planUnstaging } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { asks, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { rollbackFindings } from '../talos-upgrade/index.ts';
-import { bootOf, restartNode, rollBack } from './steps/boot-again.ts';
+import { captureBootState, restartNode, rollBack } from './steps/boot-again.ts';
 import { shutDown } from './steps/shut-down.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
@@ -93,7 +93,14 @@ export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node:
     action === 'stop' || hasPlane
       ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
       : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
-  asks(draft, { action, subject: node, node, loss, need: 'required', hint: 'Bring the control planes back first.' });
+  requestConsent(draft, {
+    action,
+    subject: node,
+    node,
+    loss,
+    need: 'required',
+    hint: 'Bring the control planes back first.',
+  });
 }
 
 function addBoot(
@@ -108,7 +115,7 @@ function addBoot(
   const findings = planUnstaging(draft, spec.name);
   kind.add(draft, {
     node: spec.name,
-    args: { ...bootOf(draft, target), ...args },
+    args: { ...captureBootState(draft, target), ...args },
     because: 'you ask for it',
     impact: 'reboot',
     preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
@@ -155,7 +162,7 @@ function addShutdown(
 }
 
 /** Explains how to restart the cluster after a full shutdown, and what recovers automatically. */
-export function returnText(cluster: Cluster): string {
+export function restartInstructions(cluster: Cluster): string {
   const planes = controlPlanes(cluster);
   const needed = Math.floor(planes.length / 2) + 1;
   const virtual = cluster.nodes.filter(({ proxmox }) => proxmox?.api !== undefined);

@@ -8,8 +8,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { offers, type Draft } from '../core/step/draft.ts';
-import { about } from '../core/step/node-finding.ts';
+import { offerConsent, type Draft } from '../core/step/draft.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import { planPowerCycle, planPowerOn } from './plan-power-control.ts';
 
 /** Runs before the steps that find the nodes. Proxmox VMs are started separately. */
@@ -32,11 +32,11 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   if (draft.barred.has(name) || binding.rival !== undefined) return undefined;
   const [methods, state] = [methodsOf(binding.seen), reportedPower(binding.seen)];
   const wrong = whyMiswired({ spec: node, specs: cluster.nodes, observation }, methods);
-  if (wrong !== undefined) return about(node, { ...byRule('power-miswired'), ...wrong });
+  if (wrong !== undefined) return findingAboutNode(node, { ...byRule('power-miswired'), ...wrong });
   const starts = methods.filter(({ can }) => can.includes('on'));
   const failure = starts.every((one) => one.failure !== undefined) ? starts[0]?.failure : undefined;
   if (failure !== undefined)
-    return about(node, {
+    return findingAboutNode(node, {
       ...byRule('power-unread'),
       message: `Ichor cannot tell whether ${name} is powered on: ${failure.message}`,
       ...(failure.hint !== undefined && { hint: failure.hint }),
@@ -46,7 +46,7 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   const isNew = !isNode && (observation.kubernetes.kind === 'read' || isNewCluster(draft));
   const loss = `${name} is powered on, although Ichor cannot tell whether it is a new machine or a node that was shut down`;
   const isOffered = starts.length > 0 && !isNode && !isNew;
-  if (starts.length > 0 && (isNew || (isOffered && offers(draft, 'start', name, loss)))) {
+  if (starts.length > 0 && (isNew || (isOffered && offerConsent(draft, 'start', name, loss)))) {
     start(
       draft,
       node,
@@ -62,7 +62,7 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
     : isOffered
       ? 'Ichor cannot tell whether it is installed already'
       : 'no method can start it';
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('powered-off'),
     message: `${name} ${state === 'off' ? 'is powered off' : 'does not answer'}, and this run does not power it on: ${why}`,
     hint: `\`ichor power on ${shellWord(name)}\` starts it${isOffered ? `; so does ${confirmText([`start:${name}`])}` : ''}.`,

@@ -4,18 +4,18 @@ import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
-import { planBoot, planRollback, planShutdown, planShutdownAll, returnText } from './plan-power.ts';
+import { planBoot, planRollback, planShutdown, planShutdownAll, restartInstructions } from './plan-power.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { rollBack } from './steps/boot-again.ts';
 
-const GOES_ON = 'A node finishes any request that it has accepted; `ichor status` shows its state.';
+const ACCEPTED_WORK_CONTINUES = 'A node finishes any request that it has accepted; `ichor status` shows its state.';
 
 /** The hint for an interrupted command that a second run resumes. */
-export const RUN_AGAIN = `${GOES_ON} Run the same command again for the rest.`;
+export const RUN_AGAIN = `${ACCEPTED_WORK_CONTINUES} Run the same command again for the rest.`;
 
 /** The hint for an interrupted command that a second run would repeat. */
-export function notAgain(work: string): string {
-  return `${GOES_ON} If its ${work} has begun, the same command would make another one.`;
+export function wouldRepeatHint(work: string): string {
+  return `${ACCEPTED_WORK_CONTINUES} If its ${work} has begun, the same command would make another one.`;
 }
 
 export function reboot({ node }: { readonly node: string }): Operation {
@@ -24,7 +24,7 @@ export function reboot({ node }: { readonly node: string }): Operation {
     node,
     sends: 'none',
     withoutLease: 'runs',
-    stoppedHint: notAgain('reboot'),
+    stoppedHint: wouldRepeatHint('reboot'),
     plan: (input) => planOnNode(input, node, (draft) => planBoot(draft, node)),
     end: () => ({ exit: 0, message: `${node} has rebooted and is back` }),
   };
@@ -35,7 +35,7 @@ export function rollback({ node }: { readonly node: string }): Operation {
   return {
     ...reboot({ node }),
     command,
-    stoppedHint: notAgain('rollback'),
+    stoppedHint: wouldRepeatHint('rollback'),
     plan: (input) => planOnNode(input, node, (draft) => planRollback(draft, node, command)),
     end: (run) => endRollback(run, node),
   };
@@ -82,7 +82,7 @@ export function shutdownAll(): Operation {
     withoutLease: 'runs',
     stoppedHint: RUN_AGAIN,
     plan: planShutdownAll,
-    note: ({ cluster }) => returnText(cluster),
+    note: ({ cluster }) => restartInstructions(cluster),
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)
         throw new IchorError('unreachable', 'no node answers with its config', {
@@ -93,7 +93,7 @@ export function shutdownAll(): Operation {
         return { exit: 2, message: `the nodes that answered are off; ${on.message}`, ...optional('hint', on.hint) };
       const others = cluster.nodes.flatMap(({ name }) => (steps.some(({ node }) => node === name) ? [] : name));
       const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer before, and was not asked`;
-      return { exit: 0, message: `${cluster.name} is off${left}`, hint: returnText(cluster) };
+      return { exit: 0, message: `${cluster.name} is off${left}`, hint: restartInstructions(cluster) };
     },
   };
 }

@@ -18,7 +18,7 @@ import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, partForNodes, type Plan } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
-import { asks, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
 import { upgrade } from '../talos-upgrade/index.ts';
 import { buildAnew, resetNode } from '../teardown/index.ts';
@@ -50,7 +50,7 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
       },
     );
   const rules = { cluster: fleetOf(input), observation: afterWipes(input, steps, only), confirmed: new Set<string>() };
-  for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) asks(draft, consent);
+  for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) requestConsent(draft, consent);
   draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
   const upgrades = upgrade.among(plan.steps).map((step) => step.node);

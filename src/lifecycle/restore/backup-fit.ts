@@ -3,7 +3,7 @@
  * Secrets would be unreadable.
  */
 import type { SnapshotContents } from '../../backup/contents.ts';
-import { fitOfKeys } from '../../backup/stored-secret.ts';
+import { tryDecryptionKeys } from '../../backup/stored-secret.ts';
 import { IchorError } from '../../base/errors.ts';
 import { etcdVersion } from '../../catalog/etcd-arguments.ts';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
@@ -45,7 +45,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw refusal(`${path} is an etcd database, but not of a Kubernetes cluster`, 'Name another backup.');
   const keys = secretsKeysIn(values);
-  const fits = secretKeys.map((used) => ({ ...used, fit: fitOfKeys(used, keys) }));
+  const fits = secretKeys.map((used) => ({ ...used, fit: tryDecryptionKeys(used, keys) }));
   const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
   const ownBundle =
     'If your secrets bundle is older than the backup, pull the current one. If `ichor backup verify` passes, you can also reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';

@@ -12,7 +12,7 @@ import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { asks, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
 import {
@@ -153,7 +153,7 @@ function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string
   const { etcd, unlisted } = draft.inventory;
   if (etcd.lives !== undefined) {
     const loss = `The running cluster is set back to the data ${from}: all that Kubernetes has stored since is lost`;
-    asks(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
+    requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
   for (const node of gone) askToForget(draft, node);
   for (const { name, member } of unlisted) if (member !== undefined) askToForget(draft, name, `member/${name}`);

@@ -3,7 +3,7 @@ import { etcdText, hasEtcd } from '../../observe/facts/node-state.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { etcdVolumes, joinEtcd, resetEtcd } from '../bring-up/index.ts';
-import { asks, factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { requestConsent, factDigests, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { recoverEtcd } from './steps/recover-etcd.ts';
 
@@ -25,7 +25,7 @@ export function controlPlanesOf({ input, inventory }: Draft): readonly ObservedN
 export function askToForget(draft: Draft, node: string, subject: string = node): void {
   const loss = `Ichor cannot tell whether ${node} still has the old etcd: it must never start with its old disk again`;
   const hint = 'Bring back every control plane that still exists, since etcd may then recover by itself.';
-  asks(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
+  requestConsent(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
 }
 
 /** Without the consent `overwrite:etcd` the quorum rule stays on: etcd may come back while a person reads the plan. */

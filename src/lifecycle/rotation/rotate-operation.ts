@@ -4,7 +4,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
-import { asks, draftOf, type Draft } from '../core/step/draft.ts';
+import { requestConsent, draftOf, type Draft } from '../core/step/draft.ts';
 import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
 import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
 import { planRotation } from './rotation-steps.ts';
@@ -55,7 +55,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       }
       planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
       for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
-        asks(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
+        requestConsent(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
       asksAboutBundle(draft, rotation, dropsOld ? changes : []);
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
       planRotation({ draft, nodes, last: [] }, changes, isStored);
@@ -77,7 +77,7 @@ function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dr
       hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
     });
   if (isSimulated)
-    asks(draft, {
+    requestConsent(draft, {
       action: 'overwrite',
       subject: 'secrets',
       loss: `the machines are simulated, but ${file} is really rewritten`,
@@ -85,7 +85,7 @@ function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dr
       need: 'required',
     });
   for (const { id } of dropped)
-    asks(draft, {
+    requestConsent(draft, {
       action: 'forget',
       subject: id,
       loss: `the Secrets key ${id} is deleted: the Secrets in any older snapshot that \`ichor backup list\` does not show become unreadable`,

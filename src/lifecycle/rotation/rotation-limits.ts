@@ -66,7 +66,7 @@ export function planStrayCas({ input, findings }: Draft, changes: readonly Secre
   }
 }
 
-interface Outlook {
+interface RotationTarget {
   readonly file: string;
   finalConfig(node: string): string | undefined;
 }
@@ -77,7 +77,11 @@ export interface Obstacle {
 }
 
 /** Undefined when the secret can be rotated. */
-export function obstacleOf(change: SecretChange, nodes: readonly Binding[], rotation: Outlook): Obstacle | undefined {
+export function obstacleOf(
+  change: SecretChange,
+  nodes: readonly Binding[],
+  rotation: RotationTarget,
+): Obstacle | undefined {
   const title = SECRET_TITLES[change.name];
   const named = (test: (node: Binding) => boolean): string =>
     nodes.flatMap((node) => (test(node) ? node.spec.name : [])).join(', ');

@@ -12,7 +12,7 @@ import type { TaskStep } from '../core/step/cluster-task.ts';
 import { saveEtcd } from '../core/precautions/save-etcd.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
-import { placeArguments } from '../core/step/node-back.ts';
+import { recoveryArguments } from '../core/step/node-back.ts';
 import {
   awaitKubelets,
   awaitToken,
@@ -30,7 +30,7 @@ import type { Texts } from '../core/step/step.ts';
 import { uncordon } from '../core/precautions/uncordon.ts';
 import { planLeftovers } from '../core/precautions/leftovers.ts';
 
-export interface Rotating {
+export interface RotationDraft {
   readonly draft: Draft;
   /** The nodes that have a config, or may have one. */
   readonly nodes: readonly Binding[];
@@ -43,18 +43,18 @@ const PHASES = ['accept', 'swap', 'drop'] as const;
 type Phase = (typeof PHASES)[number];
 
 /** Secrets whose rotation restarts the control plane. They share their phases, so all five need only three restarts. */
-const OF_KUBERNETES = new Set([
+const KUBERNETES_SECRETS = new Set([
   'bootstrap-token',
   'aggregator-ca',
   'service-account-key',
   'secrets-key',
   'kubernetes-ca',
 ]);
-const OF_WORKERS = new Set(['talos-ca', 'trustd-token', 'bootstrap-token', 'kubernetes-ca', 'cluster-secret']);
-const OF_KUBELETS = new Set(['bootstrap-token', 'kubernetes-ca']);
+const WORKER_SECRETS = new Set(['talos-ca', 'trustd-token', 'bootstrap-token', 'kubernetes-ca', 'cluster-secret']);
+const KUBELET_SECRETS = new Set(['bootstrap-token', 'kubernetes-ca']);
 
 /** The Talos CA goes first: whoever has it can read every new secret from the nodes. */
-export function planRotation(plan: Rotating, changes: readonly SecretChange[], isStored: boolean): void {
+export function planRotation(plan: RotationDraft, changes: readonly SecretChange[], isStored: boolean): void {
   planLeftovers(plan.draft);
   waitForAdded(plan, 0);
   if (!isStored) addTask(plan, storeSecrets, changes);
@@ -63,7 +63,7 @@ export function planRotation(plan: Rotating, changes: readonly SecretChange[], i
     [only('talos-ca'), planPhases],
     [only('trustd-token'), planTrustdToken],
     [only('etcd-ca'), planEtcdCa],
-    [changes.filter(({ name }) => OF_KUBERNETES.has(name)), planPhases],
+    [changes.filter(({ name }) => KUBERNETES_SECRETS.has(name)), planPhases],
     [only('cluster-secret'), planPhases],
   ] as const;
   for (const [group, planGroup] of groups) {
@@ -81,16 +81,16 @@ export function heldBy({ seen }: Binding, id: string): HeldSecret | undefined {
   return valueOf(seen.facts.rotation)?.secrets[id];
 }
 
-export function planesOf({ nodes }: Pick<Rotating, 'nodes'>): readonly Binding[] {
+export function planesOf({ nodes }: Pick<RotationDraft, 'nodes'>): readonly Binding[] {
   return nodes.filter(({ spec }) => spec.role === 'controlplane');
 }
 
-function workersOf({ nodes }: Rotating): readonly Binding[] {
+function workersOf({ nodes }: RotationDraft): readonly Binding[] {
   return nodes.filter(({ spec }) => spec.role !== 'controlplane');
 }
 
 /** Whether every control plane can hold the old and the new secret at once. */
-export function overlaps(plan: Pick<Rotating, 'nodes'>, { id }: SecretChange): boolean {
+export function overlaps(plan: Pick<RotationDraft, 'nodes'>, { id }: SecretChange): boolean {
   return planesOf(plan).every((node) => heldBy(node, id)?.hasOverlap !== false);
 }
 
@@ -99,7 +99,7 @@ export function rebootsForToken(node: Binding): boolean {
   return !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.13.0', '1.14');
 }
 
-function stageAfter(plan: Rotating, change: SecretChange, phase: Phase): Stage {
+function stageAfter(plan: RotationDraft, change: SecretChange, phase: Phase): Stage {
   // Replace the token before swapping the Kubernetes CA, or the old token could obtain certificates from the new CA.
   if (change.name === 'bootstrap-token') return 'new';
   if (change.name === 'secrets-key' && change.id !== change.name) return phase === 'drop' ? 'new' : 'old';
@@ -109,7 +109,7 @@ function stageAfter(plan: Rotating, change: SecretChange, phase: Phase): Stage {
   return phase === 'swap' || change.name === 'secrets-key' ? 'swapped' : 'new';
 }
 
-function planPhases(plan: Rotating, group: readonly SecretChange[]): void {
+function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
   const having = (...ids: Texts): readonly SecretChange[] => group.filter(({ id }) => ids.includes(id));
   for (const [index, phase] of PHASES.entries()) {
     const isPast = group.some((change) =>
@@ -136,7 +136,7 @@ function planPhases(plan: Rotating, group: readonly SecretChange[]): void {
 }
 
 /** Reissues everything signed or encrypted with an old secret while that secret is still accepted. */
-function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
+function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): void {
   const signing = group.filter(({ id }) => id === 'service-account-key');
   addTask(
     plan,
@@ -173,7 +173,7 @@ function planAfterSwap(plan: Rotating, group: readonly SecretChange[]): void {
  * trustd accepts only one token, and a worker with a different one loses its Talos API at its next boot. So all nodes first stage the new
  * token, workers before control planes, which makes any later reboot safe.
  */
-function planTrustdToken(plan: Rotating, group: readonly SecretChange[]): void {
+function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): void {
   const moves = group.map((change) => ({ change, stage: 'new' as const }));
   const hasBegun = planesOf(plan).some((node) => heldBy(node, 'trustd-token')?.stored === 'new');
   // A worker that has rebooted with its staged token is silent until the control planes have it.
@@ -192,7 +192,7 @@ function planTrustdToken(plan: Rotating, group: readonly SecretChange[]): void {
     addOnEach(plan, rebooting, ({ spec, seen }, waitsFor) =>
       rebootForToken.add(plan.draft, {
         node: spec.name,
-        args: placeArguments(plan.draft.input.cluster, spec, seen),
+        args: recoveryArguments(plan.draft.input.cluster, spec, seen),
         because: 'before Talos 1.14 only a boot applies the trustd token',
         impact: 'reboot',
         waitsFor,
@@ -209,7 +209,7 @@ function planTrustdToken(plan: Rotating, group: readonly SecretChange[]): void {
 }
 
 /** A run that was killed while the only control plane rebooted has left a cordon, which cannot be seen until the API is back. */
-function planUncordons(plan: Rotating, nodes: readonly Binding[]): void {
+function planUncordons(plan: RotationDraft, nodes: readonly Binding[]): void {
   addOnEach(plan, nodes, ({ spec }, waitsFor) =>
     uncordon.add(plan.draft, {
       node: spec.name,
@@ -223,7 +223,7 @@ function planUncordons(plan: Rotating, nodes: readonly Binding[]): void {
 }
 
 /** The etcd CA is never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA that it started with. */
-function planEtcdCa(plan: Rotating, group: readonly SecretChange[]): void {
+function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
   const planes = planesOf(plan);
   if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
   addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
@@ -252,13 +252,14 @@ interface Sending {
   readonly isStaged?: true;
 }
 
-function addSends(plan: Rotating, nodes: readonly Binding[], { moves, item, isStaged }: Sending): void {
+function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item, isStaged }: Sending): void {
   const dueOn = (node: Binding): readonly Move[] =>
     moves.filter(({ change, stage }) => {
       const held = heldBy(node, change.id);
       if (held !== undefined) return !isAtLeast(isStaged ? held.stored : held.running, stage);
       return (
-        node.seen.facts.rotation.kind === 'unread' && (node.spec.role === 'controlplane' || OF_WORKERS.has(change.name))
+        node.seen.facts.rotation.kind === 'unread' &&
+        (node.spec.role === 'controlplane' || WORKER_SECRETS.has(change.name))
       );
     });
   addOnEach(
@@ -268,8 +269,10 @@ function addSends(plan: Rotating, nodes: readonly Binding[], { moves, item, isSt
       const own = dueOn(node);
       const names = own.map(({ change }) => change.name);
       const restarts = [
-        ...(names.some((name) => OF_KUBELETS.has(name)) ? ['kubelet'] : []),
-        ...(node.spec.role === 'controlplane' && names.some((name) => OF_KUBERNETES.has(name)) ? STATIC_PARTS : []),
+        ...(names.some((name) => KUBELET_SECRETS.has(name)) ? ['kubelet'] : []),
+        ...(node.spec.role === 'controlplane' && names.some((name) => KUBERNETES_SECRETS.has(name))
+          ? STATIC_PARTS
+          : []),
       ];
       sendSecrets.add(plan.draft, {
         node: node.spec.name,
@@ -277,7 +280,7 @@ function addSends(plan: Rotating, nodes: readonly Binding[], { moves, item, isSt
         args: {
           secrets: own.map(({ change }) => change.id),
           stages: own.map(({ stage }) => stage),
-          does: wordsOf(own, item),
+          does: describeMoves(own, item),
           restarts,
           isStaged,
         },
@@ -291,7 +294,7 @@ function addSends(plan: Rotating, nodes: readonly Binding[], { moves, item, isSt
   );
 }
 
-function wordsOf(moves: readonly Move[], item: string): string {
+function describeMoves(moves: readonly Move[], item: string): string {
   const [first] = moves;
   const what = moves.length === 1 && first !== undefined ? SECRET_TITLES[first.change.name] : 'Kubernetes secrets';
   if (item === 'stage') return `stage the new ${what}`;
@@ -300,7 +303,11 @@ function wordsOf(moves: readonly Move[], item: string): string {
 }
 
 /** Adds a step per node: sequential for control planes, and parallel for workers up to the engine's limit. */
-function addOnEach(plan: Rotating, nodes: readonly Binding[], add: (node: Binding, waitsFor: Texts) => void): void {
+function addOnEach(
+  plan: RotationDraft,
+  nodes: readonly Binding[],
+  add: (node: Binding, waitsFor: Texts) => void,
+): void {
   const from = plan.draft.steps.length;
   for (const node of nodes) {
     add(node, plan.last);
@@ -309,11 +316,11 @@ function addOnEach(plan: Rotating, nodes: readonly Binding[], add: (node: Bindin
   if (nodes.some(({ spec }) => spec.role !== 'controlplane')) waitForAdded(plan, from);
 }
 
-function waitForAdded(plan: Rotating, from: number): void {
+function waitForAdded(plan: RotationDraft, from: number): void {
   if (plan.draft.steps.length > from) plan.last = plan.draft.steps.slice(from).map(({ id }) => id);
 }
 
-function addBackup(plan: Rotating, isFinal = false): void {
+function addBackup(plan: RotationDraft, isFinal = false): void {
   const { draft } = plan;
   saveEtcd.add(draft, {
     ...(isFinal && { item: 'final' }),
@@ -328,7 +335,12 @@ function addBackup(plan: Rotating, isFinal = false): void {
 }
 
 /** Skips a task without secrets, except `storeSecrets`: storing an empty list ends a rotation whose remaining secrets were all skipped. */
-function addTask(plan: Rotating, kind: StepKind<TaskStep>, changes: readonly SecretChange[], estimateMs = 1_000): void {
+function addTask(
+  plan: RotationDraft,
+  kind: StepKind<TaskStep>,
+  changes: readonly SecretChange[],
+  estimateMs = 1_000,
+): void {
   const { draft } = plan;
   if (changes.length === 0 && kind !== storeSecrets) return;
   const earlier = kind.among(draft.steps).length;

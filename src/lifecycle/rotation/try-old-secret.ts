@@ -63,7 +63,7 @@ function pairOf({ crt = '', key }: SecretValue): PemPair {
 }
 
 /** Options for a short-lived credential, backdated to tolerate a few minutes of clock skew. */
-function briefly({ now, random }: Rotation) {
+function shortLivedOptions({ now, random }: Rotation) {
   return { now: new Date(now().getTime() - 600_000), random, ttlMs: 24 * 3_600_000 };
 }
 
@@ -76,7 +76,7 @@ async function tryTalos(
 ): Promise<Trial> {
   const rotation = rotationOf(context);
   const { crt, key } = await issueTalosClientCertificate(pairOf(secret), {
-    ...briefly(rotation),
+    ...shortLivedOptions(rotation),
     roles: ['os:reader'],
   });
   const credentials = { caPem: pairOf(next).crt, certPem: crt, keyPem: key };
@@ -111,7 +111,7 @@ type Client = Omit<KubernetesCredentials, 'caPem'>;
 
 async function clientOf(secret: SecretValue, context: StepContext, commonName: string): Promise<Client> {
   const { crt, key } = await issueKubernetesClientCertificate(pairOf(secret), {
-    ...briefly(rotationOf(context)),
+    ...shortLivedOptions(rotationOf(context)),
     commonName,
   });
   return { certPem: crt, keyPem: key };
@@ -168,7 +168,7 @@ async function serviceAccountToken({ key }: SecretValue, context: StepContext): 
   const account = await context.kubernetes?.()?.objects.get(place, { signal: context.signal });
   const signer = readPrivateKey(decodePem(key));
   const issuer = context.cluster.endpoint.url;
-  const since = Math.floor(briefly(rotationOf(context)).now.getTime() / 1_000);
+  const since = Math.floor(shortLivedOptions(rotationOf(context)).now.getTime() / 1_000);
   const claims = {
     iss: issuer,
     aud: [issuer],

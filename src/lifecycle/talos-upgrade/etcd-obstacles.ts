@@ -12,7 +12,7 @@ import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { changesWithReboot, offersReboot } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 
@@ -66,7 +66,7 @@ export function olderMemberFindings(draft: Draft): readonly Finding[] {
     if (seen?.reached.kind !== 'maintenance') return [];
     const own = etcdVersion(node.talos, effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcd.image);
     if (own === undefined || !running.every((other) => other && !isAtLeastMinor(own, minorOf(other)))) return [];
-    return about(node, {
+    return findingAboutNode(node, {
       ...byRule('etcd-too-old'),
       message: `${node.name} would get etcd ${minorOf(own)} with Talos ${node.talos}, which cannot join the newer etcd of the other control planes`,
       hint: 'Give it the version of Talos that they run.',

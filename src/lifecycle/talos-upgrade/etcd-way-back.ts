@@ -17,7 +17,7 @@ import { upgrade } from './steps/upgrade.ts';
 const NEWER = '1.14';
 
 /** `lastTalos` holds each node's version after the run's final stage. */
-export function etcdWayBack(
+export function etcdRollbackFindings(
   { input: { cluster, observation, rendered }, steps }: Draft,
   lastTalos: ReadonlyMap<string, string> = new Map(),
 ): readonly Finding[] {

@@ -5,13 +5,13 @@ import { keepUpgrade } from './steps/keep-upgrade.ts';
 import { upgrade } from './steps/upgrade.ts';
 
 export { olderMemberFindings } from './etcd-obstacles.ts';
-export { etcdWayBack } from './etcd-way-back.ts';
+export { etcdRollbackFindings } from './etcd-way-back.ts';
 export { planUpgrades } from './plan-upgrades.ts';
 export { bootingImage } from './record-installer.ts';
 export { recordInstallers } from './record-installers.ts';
 export { keepDrained } from './resumed-upgrade.ts';
 export { rollbackFindings } from './rollback.ts';
-export { assertWayBack } from './run-installer.ts';
+export { assertRollbackPossible } from './run-installer.ts';
 export { planKeepUpgrade } from './steps/keep-upgrade.ts';
 export { upgrade } from './steps/upgrade.ts';
 export { newerReleaseFindings, upgradeNoteFindings } from './upgrade-notes.ts';

@@ -6,7 +6,7 @@ import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { driftDifferences, lackedExtensions, type NodeImageDrift } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { asks, offers, type Draft } from '../core/step/draft.ts';
+import { requestConsent, offerConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
 
@@ -32,7 +32,7 @@ export function planInstaller(
   if (state === undefined || state.verdict === 'same') return { kind: 'same' };
   const drift = otherInstaller(state.from, installer);
   const loss = `${node} counts as installed from ${installer}, and is not upgraded to it`;
-  if (asks(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
+  if (requestConsent(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
     adoptInstaller.add(draft, {
       node,
       args: { installer, talos },
@@ -45,7 +45,7 @@ export function planInstaller(
   }
   if (
     state.verdict === 'differs' ||
-    offers(draft, 'install', node, `${node} reboots into ${installer}, which it may run already`)
+    offerConsent(draft, 'install', node, `${node} reboots into ${installer}, which it may run already`)
   )
     return { kind: 'differs', drift };
   draft.differences.push({

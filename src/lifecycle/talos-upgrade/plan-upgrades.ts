@@ -24,10 +24,10 @@ import {
   nodeImageDrift,
   offersReboot,
 } from '../config/index.ts';
-import { violationsOfStart, whyQuorumNeeds } from '../core/plan/invariants.ts';
+import { violationsOfStart, quorumLossWithout } from '../core/plan/invariants.ts';
 import { configOf, factDigests, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { placeArguments } from '../core/step/node-back.ts';
+import { recoveryArguments } from '../core/step/node-back.ts';
 import { barredNodes } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { installDiskMoved } from '../volumes/index.ts';
@@ -48,7 +48,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     planUpgradeAfterBoot(draft, node, observed, wanted);
     const reported = nodeImageDrift(observed, wanted);
     const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
-    findings.push(...remarksOf(node, observed, wanted));
+    findings.push(...imageFindings(node, observed, wanted));
     if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
     findings.push(
       ...lostExtensions(node, found.drift),
@@ -67,7 +67,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const why =
       refusals.length > 0
         ? refusalText(refusals)
-        : (whyNotDisrupted(cluster, observation, node.name) ?? whyNotSpared(draft, node));
+        : (whyNotDisrupted(cluster, observation, node.name) ?? quorumBlocker(draft, node));
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(...bootServerFindings(node, wanted));
@@ -130,14 +130,14 @@ type ImageChanges = Record<'extensions' | 'kernelArgs', Record<'added' | 'remove
 
 const NO_DRIFT: ImageChanges = { extensions: { added: [], removed: [] }, kernelArgs: { added: [], removed: [] } };
 
-interface Due {
+interface PendingUpgrade {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly wanted: WantedImage;
   readonly drift: ImageDrift;
 }
 
-function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void {
+function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpgrade): void {
   const isVirtual = node.proxmox !== undefined;
   upgrade.add(draft, {
     node: node.name,
@@ -164,7 +164,7 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: Due): void
 
 function upgradeArgs(
   draft: Draft,
-  { node, observed, wanted, drift }: Omit<Due, 'drift'> & { readonly drift: ImageChanges },
+  { node, observed, wanted, drift }: Omit<PendingUpgrade, 'drift'> & { readonly drift: ImageChanges },
 ): UpgradeStep['args'] {
   // Config changes that need a reboot share the upgrade's reboot.
   const due = changesWithReboot(observed);
@@ -189,7 +189,7 @@ function upgradeArgs(
     ...(changes.length === 0
       ? {}
       : { changes: changes.map(changeText), places: changes.flatMap(({ place }) => place ?? []) }),
-    ...placeArguments(draft.input.cluster, node, observed),
+    ...recoveryArguments(draft.input.cluster, node, observed),
   };
 }
 
@@ -235,8 +235,8 @@ function refusalText(refusals: readonly CatalogFinding[]): string {
 }
 
 /** Explains why etcd would lose quorum without the node. The only voter needs consent instead. */
-function whyNotSpared(draft: Draft, node: NodeSpec): string | undefined {
-  const violation = node.role === 'controlplane' ? whyQuorumNeeds(node.name, draft.input) : undefined;
+function quorumBlocker(draft: Draft, node: NodeSpec): string | undefined {
+  const violation = node.role === 'controlplane' ? quorumLossWithout(node.name, draft.input) : undefined;
   if (violation === undefined) return undefined;
   return violation.hint === undefined ? violation.message : `${violation.message}. ${violation.hint}`;
 }
@@ -269,7 +269,7 @@ function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift)
   ];
 }
 
-function remarksOf(node: NodeSpec, observed: NodeObservation, wanted: WantedImage): readonly Finding[] {
+function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: WantedImage): readonly Finding[] {
   const { reached, facts } = observed;
   const unread = [facts.talos, facts.extensions].find((fact) => fact.kind === 'unread');
   if (reached.kind === 'secure' && unread?.kind === 'unread') {

@@ -5,7 +5,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { withoutSteps, type Plan } from '../core/plan/plan.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { upgrade } from './steps/upgrade.ts';
 
@@ -14,7 +14,7 @@ export function unbootedImageFindings(node: NodeSpec, { facts }: NodeObservation
   if (image == null) return [];
   const message = `${node.name} has ${image} installed, and any reboot starts it`;
   const hint = `\`ichor apply\` finishes the upgrade, and \`ichor rollback ${shellWord(node.name)}\` drops the image.`;
-  return [about(node, { ...byRule('image-not-booted'), message, hint })];
+  return [findingAboutNode(node, { ...byRule('image-not-booted'), message, hint })];
 }
 
 /**

@@ -6,7 +6,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { unknownKinds } from '../bring-up/index.ts';
-import { asks, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, type Draft, type PlanInput } from '../core/step/draft.ts';
 
 /** Requires consent if the node or its etcd may fail to start after the rollback. */
 export function rollbackFindings(draft: Draft, name: string): readonly Finding[] {
@@ -25,7 +25,14 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
   if (!planes.includes(name) || !planes.every(runsNewer)) return [];
   const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
   const hint = 'That does no harm if it ran 1.14 already, or `talosctl etcd downgrade enable 3.6` was run.';
-  asks(draft, { action: 'downgrade', subject: `${name}/etcd`, node: name, loss: message, need: 'required', hint });
+  requestConsent(draft, {
+    action: 'downgrade',
+    subject: `${name}/etcd`,
+    node: name,
+    loss: message,
+    need: 'required',
+    hint,
+  });
   return [{ ...byRule('etcd-no-way-back'), message, node: name }];
 }
 
@@ -42,7 +49,14 @@ function newerDocuments(draft: Draft, name: string): readonly Finding[] {
   const named = `${unknown.slice(0, 3).join(', ')}${unknown.length > 3 ? ` and ${unknown.length - 3} more` : ''}`;
   const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
   const hint = `Unless it ran ${minorOf(talos)} already, reinstall it: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
-  asks(draft, { action: 'downgrade', subject: `${name}/config`, node: name, loss: message, need: 'required', hint });
+  requestConsent(draft, {
+    action: 'downgrade',
+    subject: `${name}/config`,
+    node: name,
+    loss: message,
+    need: 'required',
+    hint,
+  });
   return [{ ...byRule('config-no-way-back'), message, node: name }];
 }
 

@@ -67,7 +67,7 @@ function lastLines(output: string): string {
 }
 
 /** Throws if the node's last installer has failed: its other boot entry is then gone, or is the image that failed. */
-export async function assertWayBack(node: OpenNode): Promise<void> {
+export async function assertRollbackPossible(node: OpenNode): Promise<void> {
   const last = await readEndedInstaller(node);
   if (last?.isWritten !== false) return;
   throw new IchorError(

@@ -8,7 +8,7 @@ import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
-import { asks, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
+import { requestConsent, factDigests, fleetOf, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { addMemberRemoval, addNodeRemoval } from '../membership/index.ts';
 import { shutDown } from '../power/index.ts';
@@ -59,7 +59,7 @@ export function planLeaving(
   const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
   const hint = 'Switch it on, unless it is gone for good.';
   if (isUnseen && !isStopped)
-    asks(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
+    requestConsent(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
   if (isThere && keepsDisk) addShutdown(draft, node, seen);
   else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true, ...wipe });
   // A graceful reset has left etcd already.

@@ -12,7 +12,7 @@ import { etcdVolumes, resetMediaFindings } from '../bring-up/index.ts';
 import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { bootOf } from '../power/index.ts';
+import { captureBootState } from '../power/index.ts';
 import { findTarget, type Target } from './reset-target.ts';
 import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
@@ -58,7 +58,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   resetNode.add(draft, {
     node: name,
     args: {
-      ...bootOf(draft, found),
+      ...captureBootState(draft, found),
       end,
       graceful,
       leavesEtcd: graceful && isPlane,
@@ -78,7 +78,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     },
     because: endsEtcd
       ? 'you ask for it; it has the only copy of etcd, so all that Kubernetes knows is lost'
-      : meaningOf(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
+      : resetReason(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
     impact: 'destroys',
     preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
@@ -178,17 +178,17 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   );
 }
 
-interface Manner {
+interface ResetCircumstances {
   readonly graceful: boolean;
   readonly isPlane: boolean;
   readonly comesBack: boolean;
   readonly isForGood: boolean;
 }
 
-function meaningOf(
+function resetReason(
   { input, inventory }: Draft,
   seen: NodeObservation,
-  { graceful, isPlane, comesBack, isForGood }: Manner,
+  { graceful, isPlane, comesBack, isForGood }: ResetCircumstances,
 ): string {
   const members = inventory.etcd.membersWith(seen.node);
   const node = isForGood || valueOf(seen.facts.kubernetesNode) == null ? '' : `; its Node stays in Kubernetes`;

@@ -6,11 +6,11 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { asks, type Draft } from '../core/step/draft.ts';
+import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { rebootMs } from '../core/step/estimates.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { StepArguments } from '../core/step/step.ts';
-import { strangerWords } from '../core/step/wrong-machine.ts';
+import { wrongMachineMessage } from '../core/step/wrong-machine.ts';
 import { planNetworkWipe, planStartIfOff, whyNoNetworkWipe } from '../power/index.ts';
 import { planMachine } from '../vms/index.ts';
 import { hasSystemVolumesLeft } from '../volumes/index.ts';
@@ -18,7 +18,7 @@ import { keepsEphemeral } from './plan-reset.ts';
 import { SYSTEM_VOLUMES } from './reset-target.ts';
 import { awaitMachine, isSettled } from './steps/await-machine.ts';
 import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
-import { wayBackFindings } from './way-back.ts';
+import { reachabilityAfterWipeFindings } from './way-back.ts';
 
 export interface Teardown {
   /** The machines get a config again. */
@@ -40,7 +40,7 @@ export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): 
   const { seen, vm } = draft.inventory.binding(node.name);
   const { reached } = seen;
   if (reached.kind === 'foreign' || reached.kind === 'mistaken') {
-    const { message, hint } = strangerWords(node.name, reached);
+    const { message, hint } = wrongMachineMessage(node.name, reached);
     throw new IchorError('refused', message, { hint });
   }
   const machine = ownVm(draft, node);
@@ -66,15 +66,25 @@ export function partsToWipe(node: NodeSpec, { facts }: NodeObservation, { wholeD
 }
 
 /** Checks that the machine will be reachable after the wipe. An error refuses the plan unless the user has waived the check. */
-export function proveWayBack(draft: Draft, node: NodeSpec, { off, wholeDisk, isRebuilt }: Teardown): void {
+export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, wholeDisk, isRebuilt }: Teardown): void {
   const isVm = ownVm(draft, node) !== undefined;
   if (isVm ? !isRebuilt : off) return;
   const { seen } = draft.inventory.binding(node.name);
-  const findings = wayBackFindings({ cluster: draft.input.cluster, node, seen, wholeDisk, isRebuilt, isVm });
+  const findings = reachabilityAfterWipeFindings({
+    cluster: draft.input.cluster,
+    node,
+    seen,
+    wholeDisk,
+    isRebuilt,
+    isVm,
+  });
   const obstacles = findings.filter(({ severity }) => severity === 'error');
   const subject = `way-back/${node.name}`;
   const loss = `${node.name} may not come back without a person`;
-  if (obstacles.length > 0 && !asks(draft, { action: 'skip', subject, node: node.name, loss, need: 'override' }))
+  if (
+    obstacles.length > 0 &&
+    !requestConsent(draft, { action: 'skip', subject, node: node.name, loss, need: 'override' })
+  )
     throw new IchorError('refused', obstacles.map(({ message }) => message).join('; '), {
       hint: `Nothing was changed. ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring it back yourself, add ${confirmText([`skip:${subject}`])}.`,
     });
@@ -84,7 +94,7 @@ export function proveWayBack(draft: Draft, node: NodeSpec, { off, wholeDisk, isR
 /** True if the user has consented to abandon an unreachable machine. */
 export function isForgotten(draft: Draft, node: string): boolean {
   const loss = `${node} is not waited for: it must never start with its old disk again`;
-  return asks(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
+  return requestConsent(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 
 /**
@@ -114,9 +124,9 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
   const loss = `${name} would lose its config and data, unless it is wiped already`;
   // The consent for a whole disk names that disk, which is not known yet.
   if (machine !== undefined || !wholeDisk)
-    asks(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
+    requestConsent(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
-    draft.findings.push(about(node, { ...byRule('node-unreachable'), message: because, hint }));
+    draft.findings.push(findingAboutNode(node, { ...byRule('node-unreachable'), message: because, hint }));
 }
 
 /** Wipes a machine by network boot if the user has declared it dead and its power control allows that. Otherwise waits for it. */

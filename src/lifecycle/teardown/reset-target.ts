@@ -39,7 +39,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
     });
   const disks = [...new Set(found.flatMap((target) => target.disk ?? []))];
   const systemPath = systemDisk ? valueOf(seen.facts.systemDisk)?.devPath : undefined;
-  const along = systemPath === undefined ? [] : takenAlong(seen, [systemPath, ...disks]);
+  const along = systemPath === undefined ? [] : disksWipedWithSystemDisk(seen, [systemPath, ...disks]);
   const otherDisks = [...disks, ...along.flatMap(({ disk }) => disk ?? [])];
   const lostDisks = systemPath === undefined ? otherDisks : [systemPath, ...otherDisks];
   const onDisks = lostDisks.length === 0 ? [] : volumesOf(seen).filter(({ disk = '' }) => lostDisks.includes(disk));
@@ -56,7 +56,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
 }
 
 /** The disks other than `named` that Talos wipes along with the system disk. */
-function takenAlong(seen: NodeObservation, named: readonly string[]): readonly Found[] {
+function disksWipedWithSystemDisk(seen: NodeObservation, named: readonly string[]): readonly Found[] {
   const volumes = volumesOf(seen).filter(({ id, phase }) => SYSTEM_VOLUMES.includes(id) && phase !== 'undeclared');
   const paths = new Set(volumes.flatMap(({ disk }) => (disk === undefined || named.includes(disk) ? [] : disk)));
   return [...paths].map((path) => {
@@ -104,7 +104,7 @@ function findOne(seen: NodeObservation, name: string): Found {
   // A reset cannot target a partition that no config document declares.
   const isOfContainer = volume?.type === 'directory' && (volume.id === 'STATE' || volume.id === 'EPHEMERAL');
   if (isOfContainer || (volume?.location !== undefined && volume.phase !== 'undeclared'))
-    return { volume: volume.id, loss: volumeLoss(seen.node, volume.id), confirm: confirmOf(seen.node, volume.id) };
+    return { volume: volume.id, loss: volumeLoss(seen.node, volume.id), confirm: consentSubject(seen.node, volume.id) };
   const volumes = (valueOf(seen.facts.volumes) ?? []).flatMap(({ id, location }) =>
     location === undefined || id === 'META' ? [] : id,
   );
@@ -131,6 +131,6 @@ function volumeLoss(node: string, id: string): string {
 }
 
 /** A system volume is confirmed by the node's name, and any other volume by its own name. */
-function confirmOf(node: string, id: string): string {
+function consentSubject(node: string, id: string): string {
   return /^[A-Z]+$/.test(id) ? node : `${node}/${id}`;
 }

@@ -12,9 +12,9 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { confirmText, destroyConsent } from '../core/consent/consent.ts';
-import { asks, configOf, type Draft } from '../core/step/draft.ts';
+import { requestConsent, configOf, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import { planVmPreparation } from '../vms/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { planReset } from './plan-reset.ts';
@@ -23,7 +23,7 @@ import {
   isForgotten,
   partsToWipe,
   planSilent,
-  proveWayBack,
+  checkReachableAfterWipe,
   stateOf,
   type Teardown,
 } from './plan-teardown.ts';
@@ -56,7 +56,7 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
   if (draft.steps.length + used.length + halfWiped.length > 0) {
     refuseUnlisted(draft);
-    asks(draft, destroyConsent(cluster.name));
+    requestConsent(draft, destroyConsent(cluster.name));
   }
   for (const node of used)
     if (ownVm(draft, node) !== undefined) planVmPreparation(draft, node.name, work.isRebuilt ? 'replace' : 'delete');
@@ -103,7 +103,7 @@ function wavesOf(nodes: readonly NodeSpec[]): readonly (readonly NodeSpec[])[] {
 }
 
 function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
-  proveWayBack(draft, node, work);
+  checkReachableAfterWipe(draft, node, work);
   const machine = ownVm(draft, node);
   if (machine !== undefined) return planVm(draft, node, machine, work);
   const { seen } = draft.inventory.target(node.name);
@@ -156,12 +156,12 @@ function refuseUnlisted(draft: Draft): void {
     );
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
     const loss = `${name} is a member of etcd that the file lacks, and is not wiped: it must never start with its old disk again`;
-    asks(draft, { action: 'forget', subject: name, loss, need: 'required' });
+    requestConsent(draft, { action: 'forget', subject: name, loss, need: 'required' });
   }
 }
 
 function notWiped(node: NodeSpec): Finding {
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('not-wiped'),
     message: `${node.name} does not answer: this run does not wipe it`,
     hint: "Unless an earlier run has wiped it, its disk has the cluster's keys and data.",

@@ -16,7 +16,7 @@ import {
   partsToWipe,
   planDeadOrSilent,
   planSilent,
-  proveWayBack,
+  checkReachableAfterWipe,
   stateOf,
   type Teardown,
 } from './plan-teardown.ts';
@@ -37,7 +37,7 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   refuseLastCopy(draft, node, 'rebuild');
   if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
   if (state === 'unseen') return planDeadOrSilent(draft, node, work);
-  proveWayBack(draft, node, work);
+  checkReachableAfterWipe(draft, node, work);
   if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
   else planVm(draft, node, work);
 }
@@ -58,7 +58,7 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
     return;
   }
   if (state === 'half-wiped') planSystemVolumeWipe(draft, name);
-  if (state === 'used') proveWayBack(draft, node, work);
+  if (state === 'used') checkReachableAfterWipe(draft, node, work);
   const wipe = { what: partsToWipe(node, seen, work), off: work.off, mustAnswer: true } as const;
   draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));
 }

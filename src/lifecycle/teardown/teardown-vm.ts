@@ -6,8 +6,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { reachNode } from '../bring-up/index.ts';
-import { confirmText, wordOf, type Consent } from '../core/consent/consent.ts';
-import { asks, configOf, type Draft } from '../core/step/draft.ts';
+import { confirmText, consentToken, type Consent } from '../core/consent/consent.ts';
+import { requestConsent, configOf, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { stalePeerFindings } from '../membership/index.ts';
 import { planSystemDiskReplacement, planVmDeletion, type VmWork } from '../vms/index.ts';
@@ -46,11 +46,11 @@ function unseenDiskConsent(node: string, { disks }: FoundMachine): Consent {
 }
 
 export function mayReplaceUnseen(draft: Draft, node: string, machine: FoundMachine): boolean {
-  return asks(draft, unseenDiskConsent(node, machine));
+  return requestConsent(draft, unseenDiskConsent(node, machine));
 }
 
 export function unseenDiskText(node: string, machine: FoundMachine): string {
-  return `To replace its disk without an answer, add ${confirmText([wordOf(unseenDiskConsent(node, machine))])}.`;
+  return `To replace its disk without an answer, add ${confirmText([consentToken(unseenDiskConsent(node, machine))])}.`;
 }
 
 /** The steps end with the VM in maintenance, or deleted. */

@@ -8,7 +8,7 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export interface Wiping {
   readonly cluster: Cluster;
@@ -25,16 +25,16 @@ export interface Wiping {
 type Obstacle = { readonly why: string; readonly hint: string } | undefined;
 
 /** Returns errors for certain failures, and warnings for conditions that Ichor cannot verify. */
-export function wayBackFindings(wiping: Wiping): readonly Finding[] {
+export function reachabilityAfterWipeFindings(wiping: Wiping): readonly Finding[] {
   const { node } = wiping;
   const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
-    .map(({ why, hint }) => about(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
+    .map(({ why, hint }) => findingAboutNode(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
   const doubt = wiping.isVm ? undefined : unseenMedium(wiping);
   if (doubt === undefined) return errors;
   const message = `${node.name} ${doubt.why}`;
-  return [...errors, about(node, { ...byRule('way-back-unseen'), message, hint: doubt.hint })];
+  return [...errors, findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: doubt.hint })];
 }
 
 function notDirect({ seen: { reached } }: Wiping): Obstacle {

@@ -2,7 +2,7 @@
 import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { whyNotDisrupted } from '../../observe/facts/holds.ts';
 import { movesOf } from '../../observe/facts/node-moves.ts';
-import { nodesInTurn } from '../../observe/facts/node-turns.ts';
+import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { HardwareDifference } from '../../providers/proxmox/hardware.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
@@ -12,10 +12,10 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { networkChanges } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { isOnlyPlane } from '../core/step/admissions.ts';
-import { offers, type Draft } from '../core/step/draft.ts';
+import { offerConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { placeArguments } from '../core/step/node-back.ts';
-import { about } from '../core/step/node-finding.ts';
+import { recoveryArguments } from '../core/step/node-back.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { Step } from '../core/step/step.ts';
 import { argumentsOf } from './plan-vm-teardown.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
@@ -32,7 +32,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return [];
   const bindings = new Map(draft.inventory.bindings.map((binding) => [binding.spec.name, binding]));
-  return nodesInTurn(cluster, observation).flatMap((node) => {
+  return nodesInRolloutOrder(cluster, observation).flatMap((node) => {
     const binding = bindings.get(node.name);
     if (binding === undefined || !('machine' in binding.vm) || binding.conflict !== undefined) return [];
     const { vm, seen } = binding;
@@ -42,7 +42,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
     // An unreachable node is covered by the `foreign-vm` finding instead.
     if (vm.kind !== 'other' || !['secure', 'maintenance'].includes(seen.reached.kind)) return [];
     const message = `${node.name}: VM ${vm.machine.vmid} ${vm.why}, so Ichor does not change it`;
-    return about(node, { ...byRule('vm-not-the-node'), message, hint: 'Check `proxmox.vmid`.' });
+    return findingAboutNode(node, { ...byRule('vm-not-the-node'), message, hint: 'Check `proxmox.vmid`.' });
   });
 }
 
@@ -50,7 +50,7 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
   const { node, machine } = subject;
   const vm = `VM ${machine.vmid} on ${machine.host}`;
   const loss = `Ichor takes over ${vm} for ${node.name}: it will change it to match the file, and delete it on request`;
-  if (offers(draft, 'adopt', node.name, loss)) {
+  if (offerConsent(draft, 'adopt', node.name, loss)) {
     const because = 'it has the UUID or MAC address of the node, and you consent';
     const waitingFor = `${vm} to get Ichor's mark`;
     adoptVm.add(draft, {
@@ -64,10 +64,15 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
     return planHardware(draft, subject);
   }
   const confirm = confirmText([`adopt:${node.name}`]);
-  keep(draft, node, machine.differences, `Ichor changes only VMs that it has created or adopted: ${confirm}`);
+  reportUnchanged(
+    draft,
+    node,
+    machine.differences,
+    `Ichor changes only VMs that it has created or adopted: ${confirm}`,
+  );
   const hint = `To let Ichor manage it, remove it from Terraform's state and apply with ${confirm}.`;
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('vm-not-adopted'),
       message: `${node.name} runs on ${vm}, which Ichor has not created`,
       hint,
@@ -85,7 +90,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
   const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
   const of = (change: HardwareDifference['change']): readonly HardwareDifference[] =>
     differences.filter((one) => one.change === change);
-  keep(
+  reportUnchanged(
     draft,
     node,
     of('replace'),
@@ -99,7 +104,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
     draft.barred.add(node.name);
     const message = `${node.name} would get another address and another bridge or VLAN at once, and neither could be tried alone`;
     const hint = `Apply one change after the other, or run \`ichor rebuild --node ${node.name}\`.`;
-    return [about(node, { ...byRule('vm-network-and-address'), message, hint })];
+    return [findingAboutNode(node, { ...byRule('vm-network-and-address'), message, hint })];
   }
   planNetwork(draft, subject, of('network'));
   planResize(draft, subject, of('cold'));
@@ -113,17 +118,17 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
   const { node, seen } = subject;
   const isServing = seen.reached.kind === 'secure';
   const held = isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined;
-  if (held !== undefined) return keep(draft, node, differences, held);
+  if (held !== undefined) return reportUnchanged(draft, node, differences, held);
   const loss = `${node.name} tries another network: if that is wrong, the only control plane is out of reach for 2 minutes`;
-  if (isServing && isOnlyPlane(cluster, node) && !offers(draft, 'interrupt', node.name, loss))
-    return keep(
+  if (isServing && isOnlyPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
+    return reportUnchanged(
       draft,
       node,
       differences,
       `it may cut off the only control plane: ${confirmText([`interrupt:${node.name}`])}`,
     );
   const sketch = sketchOf(draft, subject, differences);
-  const args = { ...sketch.args, ...placeArguments(cluster, node, seen), isServing };
+  const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   changeVmNetwork.add(draft, {
     ...sketch,
     args,
@@ -143,24 +148,24 @@ function planResize(draft: Draft, subject: Subject, differences: readonly Hardwa
       ? `it waits until ${node.name} answers, or its VM is stopped`
       : undefined) ??
     (isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined);
-  if (held !== undefined) return keep(draft, node, differences, held);
+  if (held !== undefined) return reportUnchanged(draft, node, differences, held);
   const sketch = sketchOf(draft, subject, differences);
   if (
     isServing &&
-    !offers(
+    !offerConsent(
       draft,
       'reboot',
       node.name,
       `the VM of ${node.name} is stopped and started for ${sketch.args.changes.join(', ')}`,
     )
   )
-    return keep(
+    return reportUnchanged(
       draft,
       node,
       differences,
       `the VM must be stopped and started: ${confirmText([`reboot:${node.name}`])}`,
     );
-  const args = { ...sketch.args, ...placeArguments(cluster, node, seen), isServing };
+  const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   resizeVm.add(draft, {
     ...sketch,
     args,
@@ -195,7 +200,7 @@ function vmSteps(steps: readonly Step[]): readonly Step[] {
   return [adoptVm, changeVm, changeVmNetwork, resizeVm].flatMap((kind): readonly Step[] => kind.among(steps));
 }
 
-function keep(draft: Draft, node: NodeSpec, kept: readonly HardwareDifference[], why: string): void {
+function reportUnchanged(draft: Draft, node: NodeSpec, kept: readonly HardwareDifference[], why: string): void {
   const differences = kept.map(({ key, from, to }) => ({
     document: 'proxmox',
     path: key,

@@ -4,13 +4,13 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { IchorError } from '../../base/errors.ts';
-import { isOfCsi, type VmDisk } from '../../providers/proxmox/disks.ts';
-import { plannedVm, whyKept } from '../../providers/proxmox/guard.ts';
+import { isCsiVolume, type VmDisk } from '../../providers/proxmox/disks.ts';
+import { plannedVm, findDeletionBlocker } from '../../providers/proxmox/guard.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
-import { asks, type Draft } from '../core/step/draft.ts';
+import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from './steps/vm-teardown.ts';
 
@@ -63,7 +63,7 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
   for (const disk of machine.disks.filter(({ role }) => role === 'data')) {
     const loss = `${node} would lose the data disk ${disk.key} (${diskText(disk)})`;
     const hint = 'To keep a disk, reassign it to another VM in Proxmox first.';
-    asks(draft, { action: 'erase', subject: `${node}/${disk.key}`, node, loss, hint, need: 'required' });
+    requestConsent(draft, { action: 'erase', subject: `${node}/${disk.key}`, node, loss, hint, need: 'required' });
   }
   deleteVm.add(draft, {
     ...sketchOf(node, work, `VM ${machine.vmid} to be deleted`),
@@ -113,7 +113,7 @@ function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmW
 /** Refuses an ambiguous `install.disk` before the old disk is deleted, since `apply` would then refuse to install. */
 function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: FoundMachine, system: VmDisk): void {
   const install = input.cluster.nodes.find(({ name }) => name === node)?.install;
-  const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isOfCsi(disk));
+  const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isCsiVolume(disk));
   const isAny = isDeepStrictEqual(install?.disk, { type: 'virtio' }) && others.length > 0;
   if (!isAny && (install?.device !== SYSTEM_DISK_LINK || system.key === 'scsi0')) return;
   throw new IchorError(
@@ -136,7 +136,7 @@ export function argumentsOf(machine: FoundMachine, { givesUpQuorum, hasLeft }: V
 
 function vmOf({ inventory }: Draft, node: string, loses?: 'vm' | 'disk'): FoundMachine | undefined {
   const machine = managedVm(inventory.binding(node));
-  const refusal = machine && loses && whyKept(machine, node, loses);
+  const refusal = machine && loses && findDeletionBlocker(machine, node, loses);
   if (refusal !== undefined) throw refusal;
   return machine;
 }

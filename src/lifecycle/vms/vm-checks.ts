@@ -4,15 +4,15 @@ import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** Reports control plane snapshots, and VMs that Ichor did not create and leaves for their owner to decide on. */
 export function machineFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const machine = valueOf(observed.facts.virtualMachine);
   if (machine?.kind !== 'there') return [];
-  if (observed.reached.kind === 'unreachable' && !isMeant(node, machine))
+  if (observed.reached.kind === 'unreachable' && !matchesSpec(node, machine))
     return [
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('foreign-vm'),
         message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not make it`,
         hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
@@ -20,7 +20,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
     ];
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('vm-snapshot'),
       message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
       hint: 'Remove the snapshot in Proxmox. A backup of etcd is `talosctl etcd snapshot`.',
@@ -53,7 +53,7 @@ export function isOff({ facts }: NodeObservation): boolean {
 }
 
 /** True if this is the spec's machine, even if another program or person created it. */
-function isMeant(node: NodeSpec, machine: FoundMachine): boolean {
+function matchesSpec(node: NodeSpec, machine: FoundMachine): boolean {
   const hasUuid = machine.uuid !== undefined && machine.uuid === node.identity.uuid;
   return machine.isOurs || hasUuid || machine.macs.some((mac) => node.identity.macs.includes(mac));
 }

@@ -6,7 +6,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 const GIB = 2 ** 30;
 /** Proxmox VE's own requirement. ZFS and Ceph need more. */
@@ -72,7 +72,7 @@ export function hostFindings(cluster: Cluster, observation: Observation): readon
   const findings = short
     .filter(({ host, isRefused }, index) => isRefused || short.findIndex((other) => other.host === host) === index)
     .map(({ node, why, isRefused }) =>
-      about(node, {
+      findingAboutNode(node, {
         severity: isRefused ? 'error' : 'warning',
         rule: 'vm-host-memory',
         message: `${node.name}: ${why}`,
@@ -92,7 +92,7 @@ function movedTogether(cluster: Cluster, observation: Observation): readonly Fin
   const moved = controlPlanes(cluster).find((node) => hostOf(node) !== node.proxmox?.host);
   if (crowded === undefined || moved === undefined) return [];
   return [
-    about(moved, {
+    findingAboutNode(moved, {
       ...byRule('vm-one-host'),
       message: crowded,
       hint: `Migrate the VM of ${moved.name} back to ${moved.proxmox?.host}.`,

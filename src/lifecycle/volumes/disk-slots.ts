@@ -6,7 +6,7 @@ import { matchDataDisks } from '../../providers/proxmox/disks.ts';
 import { dataDiskExpression, dataDiskSlot, qemuDiskLink } from '../../spec/data-disk.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** A wrong slot is an error only for a new volume or the one with the id `recreated`. Talos finds existing volumes by label. */
 export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, recreated?: string): readonly Finding[] {
@@ -34,7 +34,7 @@ export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, rec
     return node.volumes
       .filter(({ disk }) => disk.match === match)
       .map((volume) =>
-        about(node, {
+        findingAboutNode(node, {
           severity: existing.includes(volume.name) ? 'warning' : 'error',
           rule: 'volume-disk-slot',
           message: `${node.name}: volume \`${volume.name}\` looks for the disk ${name} in ${slot}, but ${why}`,

@@ -16,7 +16,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { effectiveHost } from '../../talos/effective/host.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export interface KeyRisk {
   readonly document: string;
@@ -79,7 +79,7 @@ export function unencryptedFinding(node: NodeSpec, id: string): Finding {
     id === 'STATE'
       ? `ichor rebuild --node ${name}`
       : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
-  return about(node, {
+  return findingAboutNode(node, {
     ...byRule('volume-not-encrypted'),
     message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
     hint: `\`${command}\` recreates it, and also erases EPHEMERAL. Or remove its \`encryption\` from the file.`,
@@ -88,13 +88,13 @@ export function unencryptedFinding(node: NodeSpec, id: string): Finding {
 
 export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume): Finding {
   const message = `the encrypted volume ${id} on ${node.name} is locked: ${error.replaceAll(/\s+/g, ' ').trim()}`;
-  return about(node, { ...byRule('volume-locked'), message, hint: LOCKED_VOLUME.remedy });
+  return findingAboutNode(node, { ...byRule('volume-locked'), message, hint: LOCKED_VOLUME.remedy });
 }
 
 export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {
   const name = shellWord(node.name);
   const error = (rule: RuleId, message: string, hint: string): Finding =>
-    about(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
+    findingAboutNode(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
   switch (kind) {
     case 'no-keys':
       return error(
@@ -136,7 +136,7 @@ export function nodeIdFindings(
   if (names.length === 0) return [];
   const message = `${node.name}: Talos makes no \`nodeID\` key for ${names.join(', ')} from this machine's UUID: it is too easy to guess`;
   const hint = 'Take another kind of key, or give the machine a UUID in its firmware.';
-  return [about(node, { severity: 'error', rule: 'disk-key', message, hint })];
+  return [findingAboutNode(node, { severity: 'error', rule: 'disk-key', message, hint })];
 }
 
 /** Reports changes to encryption settings that Talos reads only when it formats a volume. */
@@ -149,7 +149,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
         /^encryption\.(cipher|keySize|blockSize)$/.test(path) && volumeOf(document, volumes)?.isEncrypted === true,
     )
     .map(({ document, path }) =>
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('encryption-format-stays'),
         message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is recreated`,
       }),

@@ -20,7 +20,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { defaultsKeptOff } from '../config/index.ts';
 import { factDigests, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { about } from '../core/step/node-finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
 import {
   formatFindings,
   keyFinding,
@@ -88,7 +88,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const locked: Finding[] = [];
   for (const need of needs) {
     const { volume, present } = need;
-    if (remade.includes(need) || homeless.some((one) => one.need === need) || isThere(need)) continue;
+    if (remade.includes(need) || homeless.some((one) => one.need === need) || isReadyAsDeclared(need)) continue;
     // A changed document may bring the key of a locked volume, so the plan then waits for it.
     if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
       locked.push(lockedFinding(node, present));
@@ -97,7 +97,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   return [
     ...locked,
     ...homeless.map(({ need, why }) =>
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('volume-without-room'),
         message: `${node.name}: ${need.volume.id} cannot be made: ${why}`,
         hint: 'Make it smaller, or use another disk.',
@@ -130,7 +130,7 @@ function withoutRoom(
 }
 
 /** True if the volume is ready and matches its declaration, or will grow to match at the next boot. */
-function isThere({ volume, present, change }: VolumeNeed): boolean {
+function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
   if (present?.phase !== 'ready' || change?.kind === 'destroys') return false;
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
 }
@@ -157,7 +157,7 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
     node: node.name,
     item: volume.id,
     args: volumeArguments(need),
-    because: becauseOf(need, observed),
+    because: volumeWaitReason(need, observed),
     facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
     waitsFor: planned(draft, [
       `wait-configured/${node.name}`,
@@ -173,7 +173,7 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
   });
 }
 
-function becauseOf({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
+function volumeWaitReason({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
   const size = volume.maxSizeBytes ?? volume.minSizeBytes;
   const wanted = size === undefined ? '' : ` with ${bothUnits(size)}`;
   if (present === undefined) return `${volume.id}${wanted} is declared`;
@@ -188,7 +188,7 @@ function phaseText({ phase }: ObservedVolume): string {
 function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDisk }: VolumeNeed): readonly Finding[] {
   if (isOnOtherDisk !== true) return [];
   return [
-    about(node, {
+    findingAboutNode(node, {
       ...byRule('volume-on-other-disk'),
       message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not take that disk' : `takes ${disk}`}, and is not in effect until the volume is recreated`,
       hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
@@ -199,7 +199,7 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
 function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
   return needs.flatMap(({ change }) =>
     change?.kind === 'grow'
-      ? [about(node, { ...byRule('volume-grows'), message: `${node.name}: ${change.text}` })]
+      ? [findingAboutNode(node, { ...byRule('volume-grows'), message: `${node.name}: ${change.text}` })]
       : [],
   );
 }
@@ -213,7 +213,7 @@ function leaving(
   return leftVolumes(observed, declared)
     .filter(isLeft)
     .map((volume) =>
-      about(node, {
+      findingAboutNode(node, {
         ...byRule('volume-left'),
         message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
         ...(volume.location === undefined

@@ -4,7 +4,7 @@
  */
 import { shellWord } from '../../base/shell-word.ts';
 import { lintInstallDiskSize } from '../../images/disks/install-disk.ts';
-import { observedBudgets, usesOf } from '../../images/disks/node-budget.ts';
+import { observedBudgets, installDiskUse } from '../../images/disks/node-budget.ts';
 import { describeResolvedDisk, resolveDiskSelector } from '../../images/disks/selector.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -88,7 +88,7 @@ function installedAlready(
 
 /** Checks the install disk's size, since workload data that fills it causes the node's images to be evicted. */
 function sizeRemarks(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): readonly Remark[] {
-  return lintInstallDiskSize({ disk, ...usesOf(cluster, node, BigInt(disk.sizeBytes)) }).map(
+  return lintInstallDiskSize({ disk, ...installDiskUse(cluster, node, BigInt(disk.sizeBytes)) }).map(
     ({ severity, rule, message, hint }) => ({
       severity,
       rule,

@@ -4,9 +4,9 @@ import { createMemoryJournal } from '../../../test/support/memory-store.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import { firmwareOf } from '../firmware.ts';
-import { createBootDesk, type BootDesk, type BootDeskParts } from './desk.ts';
+import { createBootDecider, type BootDecider, type BootDeciderParts } from './desk.ts';
 import { createBootDirectory, type BootNode } from './directory.ts';
-import { openStanding } from './standing.ts';
+import { openDiskStateStore } from './standing.ts';
 
 const MINUTE = 60_000;
 const SERVER = 'http://10.0.4.2:8080';
@@ -51,8 +51,8 @@ beforeEach(() => {
   wiped = new Set();
 });
 
-function desk(changes: Partial<BootDeskParts> = {}): BootDesk {
-  return createBootDesk({
+function desk(changes: Partial<BootDeciderParts> = {}): BootDecider {
+  return createBootDecider({
     directory: () => createBootDirectory(NODES, 'cluster.yaml'),
     diskOf: (name) => (installed.has(name) ? 'installed' : wiped.has(name) ? 'wipe' : 'from-network'),
     diskTarget: (node) => node.target,
@@ -242,7 +242,7 @@ describe('the desk', () => {
 describe('what is known of disks', () => {
   it('outlives the server, and ends with the cluster', async () => {
     const journal = createMemoryJournal();
-    const open = (id: string) => openStanding({ journal, cluster: { name: 'lab', id }, now: () => 0 });
+    const open = (id: string) => openDiskStateStore({ journal, cluster: { name: 'lab', id }, now: () => 0 });
     const first = await open('one');
     await first.set('cp-1', 'installed');
     await first.set('w-1', 'installed');
@@ -265,7 +265,7 @@ describe('what is known of disks', () => {
 
   it('keeps an order until the machine has started', async () => {
     const journal = createMemoryJournal();
-    const open = () => openStanding({ journal, cluster: { name: 'lab', id: 'one' }, now: () => 0 });
+    const open = () => openDiskStateStore({ journal, cluster: { name: 'lab', id: 'one' }, now: () => 0 });
     const first = await open();
     await first.set('w-1', 'from-network');
     const isOrderedAtFirst = first.isOrdered('w-1');

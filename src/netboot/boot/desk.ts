@@ -3,16 +3,16 @@
  * answer at every stage of its boot.
  */
 import { visibleText } from '../../base/visible-text.ts';
-import { askingForConfig, type BootTarget } from '../boot-target.ts';
+import { withConfigArguments, type BootTarget } from '../boot-target.ts';
 import type { BootPlan } from '../dhcp/answer.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
-import { diskScript, holdScript, leadTo, machineScript, profileScript } from '../ipxe/script.ts';
+import { diskScript, holdScript, identifyScript, machineScript, profileScript } from '../ipxe/script.ts';
 import { Recent } from '../recent.ts';
 import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
 import type { DiskState } from './standing.ts';
 
-export interface BootDeskParts {
+export interface BootDeciderParts {
   /** The nodes of the current cluster file. */
   directory(): BootDirectory;
   /** The last known state of the node's disk. */
@@ -42,7 +42,7 @@ export interface BootScript {
   readonly why: string;
 }
 
-export interface BootDesk {
+export interface BootDecider {
   planFor(client: BootClient): BootPlan;
   /** `labels`: everything that the machine reports about itself. */
   scriptFor(machine: BootingMachine, labels?: ReadonlyMap<string, string>): BootScript;
@@ -55,11 +55,11 @@ const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
 const FORGET_MS = 60 * 60_000;
 
-export function createBootDesk(parts: BootDeskParts): BootDesk {
+export function createBootDecider(parts: BootDeciderParts): BootDecider {
   /** The time at which each held machine started waiting. */
   const held = new Recent<number>(FORGET_MS);
   const textOf = createScriptWriter(parts.server);
-  const [lead, offlineLead] = [leadTo(parts.server), leadTo(parts.server, true)];
+  const [lead, offlineLead] = [identifyScript(parts.server), identifyScript(parts.server, true)];
 
   function heldSince(machine: BootingMachine): number {
     const key = machine.mac ?? machine.uuid ?? '';
@@ -87,7 +87,7 @@ export function createBootDesk(parts: BootDeskParts): BootDesk {
     },
     scriptFor(machine, labels = new Map()) {
       const found = parts.directory().find(machine);
-      const profile = parts.profileFor?.(found.kind === 'node' ? withListedCard(labels, found.node, machine) : labels);
+      const profile = parts.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
         const order = withFiles(parts, found.node, orderFor(parts, found.node), profile);
         const { gives, why } = order;
@@ -108,7 +108,7 @@ export function createBootDesk(parts: BootDeskParts): BootDesk {
   };
 }
 
-function orderFor(parts: BootDeskParts, node: BootNode): Order {
+function orderFor(parts: BootDeciderParts, node: BootNode): Order {
   const { name, target, isPersistent = false } = node;
   const disk = parts.diskOf(name);
   if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be installed again` };
@@ -123,7 +123,7 @@ function orderFor(parts: BootDeskParts, node: BootNode): Order {
 }
 
 /** Resolves a deferred node's image if it is needed after all: to wipe the disk, or because the matchbox profile that replaced it was removed. */
-function withFiles(parts: BootDeskParts, node: BootNode, order: Order, profile: MatchboxBoot | undefined): Order {
+function withFiles(parts: BootDeciderParts, node: BootNode, order: Order, profile: MatchboxBoot | undefined): Order {
   if (node.isDeferred !== true || !('target' in order) || (profile !== undefined && order.gives === 'talos'))
     return order;
   const target = parts.deferredTarget(node);
@@ -133,7 +133,7 @@ function withFiles(parts: BootDeskParts, node: BootNode, order: Order, profile: 
 }
 
 /** Uses the MAC listed in the cluster file for matchbox group matching, whichever NIC the machine booted from. */
-function withListedCard(
+function withListedMac(
   labels: ReadonlyMap<string, string>,
   { macs }: BootNode,
   { mac = '', otherMacs = [] }: BootingMachine,
@@ -166,7 +166,7 @@ function createScriptWriter(server: string): (order: Order, profile: MatchboxBoo
     const ofTarget = written.get(target) ?? new Map<string, string>();
     const key = `${isInstalled} ${args.join(' ')}`;
     const text =
-      ofTarget.get(key) ?? machineScript(askingForConfig(target, args), server, { madeBy: SERVED_BY, isInstalled });
+      ofTarget.get(key) ?? machineScript(withConfigArguments(target, args), server, { madeBy: SERVED_BY, isInstalled });
     written.set(target, ofTarget.set(key, text));
     return text;
   };

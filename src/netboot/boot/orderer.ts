@@ -1,15 +1,15 @@
 /** Lets another process request a one-time boot of a node, through the records that all boot servers on this computer share. */
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { openStanding, type DiskState, type Standing, type StandingParts } from './standing.ts';
+import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskStateStoreParts } from './standing.ts';
 
 type Boot = 'talos' | 'wipe' | 'disk';
 
 const STATES: Readonly<Record<Boot, DiskState>> = { talos: 'from-network', wipe: 'wipe', disk: 'installed' };
 /** A server reads the records every five seconds. */
-const PATIENCE_MS = 15_000;
+const PICKUP_TIMEOUT_MS = 15_000;
 
-export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Clock, node: string) {
-  const open = (): Promise<Standing> => openStanding({ ...parts, now: () => clock.now() });
+export function createBootOrderer(parts: Omit<DiskStateStoreParts, 'now'>, clock: Clock, node: string) {
+  const open = (): Promise<DiskStateStore> => openDiskStateStore({ ...parts, now: () => clock.now() });
   const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
   return {
     withdraw,
@@ -19,9 +19,9 @@ export function createBootOrderer(parts: Omit<StandingParts, 'now'>, clock: Cloc
       await standing.orderSingleBoot(
         node,
         STATES[boot],
-        Math.round((parts.sharedNow?.() ?? start) + PATIENCE_MS + forMs),
+        Math.round((parts.sharedNow?.() ?? start) + PICKUP_TIMEOUT_MS + forMs),
       );
-      while (monotonic(clock) - start < PATIENCE_MS) {
+      while (monotonic(clock) - start < PICKUP_TIMEOUT_MS) {
         await sleep(clock, 1_000, signal);
         await standing.refresh();
         // If the order is already gone, a server has served it.

@@ -53,7 +53,7 @@ export class Reporter {
   ipv6(boot: Ipv6Boot): void {
     const { node } = this.#subject(boot);
     const { protocol } = boot;
-    if (node === undefined || !this.#isNews(`${node} ${protocol} over IPv6`)) return;
+    if (node === undefined || !this.#shouldReport(`${node} ${protocol} over IPv6`)) return;
     this.#report({
       kind: 'problem',
       why: `${node} tries its boot entry "${protocol} over IPv6", which is not answered and waits up to a minute. In its firmware setup, switch off "IPv6 ${protocol} Support" (often under Network Stack), or move that entry behind the disk.`,
@@ -82,7 +82,7 @@ export class Reporter {
   #script({ address, machine, script }: BootListenerEvent & { readonly kind: 'script' }): void {
     const { gives, why } = script;
     this.#machines.set(address, machine, this.#parts.now());
-    if (gives === 'hold' && !this.#isNews(`${machine.mac} ${machine.uuid} ${why}`)) return;
+    if (gives === 'hold' && !this.#shouldReport(`${machine.mac} ${machine.uuid} ${why}`)) return;
     this.#report({ kind: 'script', ...this.#subject(machine, address), gives, machine, why });
   }
 
@@ -104,7 +104,7 @@ export class Reporter {
   }
 
   /** True unless this key was reported within `REPEAT_MS`. */
-  #isNews(key: string): boolean {
+  #shouldReport(key: string): boolean {
     const now = this.#parts.now();
     if (this.#held.get(key, now) === true) return false;
     this.#held.set(key, true, now);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { BootServer } from '../dhcp/answer.ts';
-import { hearIpv6Boots } from '../dhcp/ipv6-boots.ts';
+import { listenForIpv6Boots } from '../dhcp/ipv6-boots.ts';
 import { portProblem, startDhcpServer, type DhcpServer, type Leases } from '../dhcp/server.ts';
 import { createBootListener, type BootListenerEvent } from '../http/boot-listener.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
@@ -14,13 +14,13 @@ import type { PassedSockets } from '../passed-sockets.ts';
 import { bootFileFor } from '../tftp/boot-file.ts';
 import { fileContent, textContent } from '../tftp/content.ts';
 import { startTftpServer, type TftpEvent, type TftpServer } from '../tftp/server.ts';
-import { createBootDesk, type BootDesk } from './desk.ts';
+import { createBootDecider, type BootDecider } from './desk.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootDirectory, BootNode } from './directory.ts';
 import type { NetbootEvent } from './event.ts';
 import { Reporter } from './reporter.ts';
 import type { DiskState } from './standing.ts';
-import { ToldScripts } from './told-scripts.ts';
+import { ServedScripts } from './told-scripts.ts';
 
 export interface BootServerParts {
   readonly server: BootServer;
@@ -63,7 +63,7 @@ export interface RunningBootServer {
 export async function startBootServer(parts: BootServerParts): Promise<RunningBootServer> {
   const { server, clock } = parts;
   const findFile = createFinder(parts);
-  const desk = createBootDesk({
+  const desk = createBootDecider({
     ...parts,
     server: server.http,
     now: () => monotonic(clock),
@@ -82,7 +82,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
     },
   });
   let dhcp: DhcpServer | undefined;
-  const scripts = new ToldScripts();
+  const scripts = new ServedScripts();
   const opened: { close(): void }[] = [];
   const close = (): void => {
     for (const one of opened.splice(0)) one.close();
@@ -104,7 +104,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
       },
     });
     opened.push(dhcp);
-    opened.push(await hearIpv6Boots(server.address, (boot) => reporter.ipv6(boot)));
+    opened.push(await listenForIpv6Boots(server.address, (boot) => reporter.ipv6(boot)));
     return { hearsBroadcasts: dhcp.hearsBroadcasts, close };
   } catch (reason) {
     close();
@@ -125,14 +125,14 @@ function createFinder({ images, binaries, otherFile }: BootServerParts): FindFil
 }
 
 interface Listening<Event> {
-  readonly desk: BootDesk;
+  readonly desk: BootDecider;
   readonly findFile: FindFile;
   readonly tell: (event: Event) => void;
 }
 
 async function listenHttp(
   { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerParts,
-  { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ToldScripts },
+  { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ServedScripts },
 ): Promise<{ close(): void }> {
   /** Nodes with a pending wipe, by IP address. */
   const wiping = new Map<string, string>();

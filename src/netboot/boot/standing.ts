@@ -14,7 +14,7 @@ const DISK_STATES = ['installed', 'from-network', 'wipe'] as const;
  */
 export type DiskState = (typeof DISK_STATES)[number];
 
-export interface Standing {
+export interface DiskStateStore {
   stateOf(node: string): DiskState;
   /** Whether a disk state was ever observed or ordered for the node. */
   isRecorded(node: string): boolean;
@@ -67,10 +67,10 @@ const record = z.discriminatedUnion('kind', [
   z.object({ ...about, kind: z.literal('started'), address: z.string() }),
 ]);
 
-type StandingRecord = z.infer<typeof record>;
-type Fact = StandingRecord extends infer One ? (One extends unknown ? Omit<One, keyof typeof about> : never) : never;
+type DiskStateRecord = z.infer<typeof record>;
+type Fact = DiskStateRecord extends infer One ? (One extends unknown ? Omit<One, keyof typeof about> : never) : never;
 
-interface NodeStanding {
+interface NodeBootState {
   readonly state?: DiskState;
   readonly isOrdered?: boolean;
   readonly images?: DiskImages;
@@ -79,7 +79,7 @@ interface NodeStanding {
   readonly wipes?: number;
 }
 
-export interface StandingParts {
+export interface DiskStateStoreParts {
   readonly journal: Journal;
   /** `id` distinguishes the cluster from an earlier one with the same name. */
   readonly cluster: { readonly name: string; readonly id: string };
@@ -88,22 +88,22 @@ export interface StandingParts {
   readonly sharedNow?: () => number;
 }
 
-export async function openStanding(parts: StandingParts): Promise<Standing> {
-  const standing = new JournalStanding(parts);
+export async function openDiskStateStore(parts: DiskStateStoreParts): Promise<DiskStateStore> {
+  const standing = new JournalDiskStateStore(parts);
   await standing.refresh();
   return standing;
 }
 
-class JournalStanding implements Standing {
-  readonly #parts: StandingParts;
-  #nodes = new Map<string, NodeStanding>();
+class JournalDiskStateStore implements DiskStateStore {
+  readonly #parts: DiskStateStoreParts;
+  #nodes = new Map<string, NodeBootState>();
   #seq = 0;
   /** Records written by this server that no read has returned yet. They are already in effect. */
-  readonly #unseen = new Map<string, StandingRecord>();
+  readonly #unseen = new Map<string, DiskStateRecord>();
   #reads = 0;
   #newestRead = 0;
 
-  constructor(parts: StandingParts) {
+  constructor(parts: DiskStateStoreParts) {
     this.#parts = parts;
   }
 
@@ -196,13 +196,13 @@ class JournalStanding implements Standing {
     if (readsBefore === this.#newestRead) this.#unseen.delete(JSON.stringify(whole));
   }
 
-  #take(kept: StandingRecord): void {
+  #take(kept: DiskStateRecord): void {
     const known = this.#nodes.get(kept.node) ?? {};
-    this.#nodes.set(kept.node, { ...known, ...standingIn(kept, known) });
+    this.#nodes.set(kept.node, { ...known, ...changesFromRecord(kept, known) });
   }
 }
 
-function standingIn(kept: StandingRecord, { single, wipes = 0 }: NodeStanding): NodeStanding {
+function changesFromRecord(kept: DiskStateRecord, { single, wipes = 0 }: NodeBootState): NodeBootState {
   switch (kept.kind) {
     case 'disk-image':
       return { images: kept.images };

@@ -4,7 +4,7 @@ import {
   addRecord,
   bootRecord,
   recordOf,
-  type BootNews,
+  type TimelineEvent,
   type BootRecord,
   type Timeline,
   type Timelines,
@@ -16,7 +16,7 @@ const RUN_ID = 'netboot-machines';
 export interface TimelineJournal {
   timelines(): Timelines;
   /** Stores the event and resolves to its record, or to undefined if it adds nothing new. */
-  take(event: BootNews): Promise<BootRecord | undefined>;
+  take(event: TimelineEvent): Promise<BootRecord | undefined>;
 }
 
 export async function readTimelines(journal: Journal, cluster: string): Promise<Map<string, Timeline>> {

@@ -7,7 +7,7 @@ import { isDiskFile } from '../dhcp/answer.ts';
 import type { NetbootEvent } from './event.ts';
 
 /** A boot server event, or the delivery of a config to a machine. */
-export type BootNews = NetbootEvent | { readonly kind: 'config'; readonly time: number; readonly node: string };
+export type TimelineEvent = NetbootEvent | { readonly kind: 'config'; readonly time: number; readonly node: string };
 
 /** The boot steps in order. Most machines skip some. */
 export const BOOT_STEPS = [
@@ -64,7 +64,7 @@ export interface Timeline extends Pick<BootRecord, keyof typeof identity> {
 export type Timelines = ReadonlyMap<string, Timeline>;
 
 /** Limit on tracked unknown machines, since anybody on the network can fake any number of them. */
-const MOST_UNKNOWN = 256;
+const MAX_UNKNOWN_MACHINES = 256;
 
 /** Mutates `timelines`: a rack produces thousands of steps within seconds, and copying for each would take longer than the boot. */
 export function addRecord(timelines: Map<string, Timeline>, record: BootRecord): void {
@@ -80,7 +80,7 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
   timelines.set(key, { ...earlier, ...defined(about), steps: isFirst ? [entry] : [...(earlier.steps ?? []), entry] });
   if (node !== undefined) return;
   const unknown = [...timelines].filter(([, one]) => one.node === undefined);
-  if (unknown.length > MOST_UNKNOWN) timelines.delete(unknown[0]?.[0] ?? '');
+  if (unknown.length > MAX_UNKNOWN_MACHINES) timelines.delete(unknown[0]?.[0] ?? '');
 }
 
 const NOT_ANSWERED = 'not answered';
@@ -89,7 +89,7 @@ const NOT_ANSWERED = 'not answered';
 const SAME_START_MS = 60_000;
 
 /** Converts an event to a record. Undefined if the machine made no progress. */
-export function recordOf(timelines: Timelines, event: BootNews): BootRecord | undefined {
+export function recordOf(timelines: Timelines, event: TimelineEvent): BootRecord | undefined {
   const made = stepOf(event);
   if (made === undefined) return undefined;
   const { step, detail } = made;
@@ -106,7 +106,7 @@ export function recordOf(timelines: Timelines, event: BootNews): BootRecord | un
   return { kind: 'boot-step', time: event.time, step, isFirst, ...(detail !== undefined && { detail }), ...about };
 }
 
-function stepOf(event: BootNews): { readonly step: BootStep; readonly detail?: string } | undefined {
+function stepOf(event: TimelineEvent): { readonly step: BootStep; readonly detail?: string } | undefined {
   switch (event.kind) {
     case 'asked':
       if (event.firmware === undefined) return undefined;
@@ -134,14 +134,14 @@ function stepOfFile(file: string): { readonly step: BootStep } | undefined {
 }
 
 /** A boot starts with the firmware's request. iPXE's request follows within seconds and belongs to the same boot. */
-function isNewStart(event: BootNews, step: BootStep, last: Timeline['steps'][number]): boolean {
+function isNewStart(event: TimelineEvent, step: BootStep, last: Timeline['steps'][number]): boolean {
   if (event.kind !== 'asked') return false;
   const isBeginning =
     last.step === step || last.step === 'asked' || last.step === 'has-address' || last.step === 'has-ipxe';
   return !isBeginning || event.time - last.time > SAME_START_MS;
 }
 
-function subjectOf(event: BootNews): Pick<BootRecord, 'node' | 'mac' | 'address'> {
+function subjectOf(event: TimelineEvent): Pick<BootRecord, 'node' | 'mac' | 'address'> {
   if (event.kind === 'problem') return {};
   if (event.kind === 'config') return { node: event.node };
   const { node, mac, address } = event;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ToldScripts } from './told-scripts.ts';
+import { ServedScripts } from './told-scripts.ts';
 
 test('the same script is told once for each start of a machine', () => {
-  const scripts = new ToldScripts();
+  const scripts = new ServedScripts();
   const mac = '00:23:24:00:00:01';
   const ask = (time: number, { why = 'it is cp-1', address = '10.0.4.50' } = {}): boolean =>
     scripts.isNews({ kind: 'script', address, machine: { mac }, script: { gives: 'talos', why } }, time);

@@ -10,15 +10,15 @@ type ScriptEvent = BootListenerEvent & { readonly kind: 'script' };
 /** Fallback timeout for detecting a new boot if the machine's DHCP requests do not reach this server. */
 const SAME_START_MS = 60_000;
 
-interface Told {
+interface ServedScript {
   readonly event: ScriptEvent;
   /** Repeats are suppressed until this time. A new boot resets it to 0. */
   until: number;
 }
 
-export class ToldScripts {
+export class ServedScripts {
   /** The last script served to each MAC. */
-  readonly #last = new Recent<Told>(Infinity);
+  readonly #last = new Recent<ServedScript>(Infinity);
 
   /** Call on a DHCP request, which marks a new boot. */
   startsAnew(mac: string): void {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { answerDhcp, type Answer, type BootPlan, type Question, type Told } from './answer.ts';
+import { answerDhcp, type Answer, type BootPlan, type Question, type PastReply } from './answer.ts';
 import { MESSAGE_TYPE, OPTION, parseDhcpMessage, serializeDhcpMessage, textOf, type DhcpMessage } from './message.ts';
 
 const FIRMWARE: Readonly<Record<string, string>> = JSON.parse(
@@ -59,7 +59,7 @@ describe('the answer to firmware that wants to boot', () => {
   });
 
   it('is an acknowledgement to the sender on port 4011, with the file of the first answer', () => {
-    const told: readonly Told[] = [{ file: 'other.efi', xid: 1, time: 0 }];
+    const told: readonly PastReply[] = [{ file: 'other.efi', xid: 1, time: 0 }];
     const answer = ask(sent('ovmf-pxe-4011'), { port: 4011, told });
 
     expect(answer).toMatchObject({ to: 'sender', file: 'other.efi' });
@@ -97,7 +97,7 @@ describe('the answer to firmware that wants to boot', () => {
   });
 
   it('changes when the machine comes back again and again, and is its disk in the end', () => {
-    const told: Told[] = [];
+    const told: PastReply[] = [];
     const files: string[] = [];
     for (let xid = 1; xid <= 8; xid += 1) {
       const answer = ask({ ...sent('ipxe-rom-bios'), xid }, { told, now: xid * 1000 });

@@ -32,7 +32,7 @@ export interface BootServer {
 }
 
 /** An answer that a machine was given before. */
-export interface Told {
+export interface PastReply {
   readonly file: string;
   readonly xid: number;
   readonly time: number;
@@ -47,7 +47,7 @@ export interface Question {
   readonly server: BootServer;
   readonly planFor: (client: BootClient) => BootPlan;
   /** The recent answers to this machine, oldest first. */
-  readonly told: readonly Told[];
+  readonly told: readonly PastReply[];
   readonly now: number;
 }
 
@@ -66,7 +66,7 @@ export type Answer =
     };
 
 /** Requesting the same file this many times within a minute indicates a boot loop. */
-const MOST_TIMES = 3;
+const MAX_BOOT_ATTEMPTS = 3;
 export const LOOP_MS = 60_000;
 
 export function answerDhcp(question: Question): Answer {
@@ -117,11 +117,11 @@ function chooseFile(question: Question, client: BootClient, plan: BootPlan): Cho
   const before = recent.findLast(({ xid }) => xid !== message.xid);
   const [script = '', binary] = files;
   if (binary !== undefined && before?.file === binary && times(binary) === 1) return { file: script };
-  const file = files.find((one) => times(one) < MOST_TIMES);
+  const file = files.find((one) => times(one) < MAX_BOOT_ATTEMPTS);
   if (file === undefined)
     return {
       file: diskFile(server, client),
-      note: `it has come back ${MOST_TIMES} times within a minute from ${files.join(' and from ')}, so network boot seems to fail on this machine`,
+      note: `it has come back ${MAX_BOOT_ATTEMPTS} times within a minute from ${files.join(' and from ')}, so network boot seems to fail on this machine`,
     };
   return file === files[0] ? { file } : { file, note: `it keeps coming back from ${files[0]}` };
 }
@@ -163,7 +163,7 @@ function reply(question: Question, client: BootClient, file: string): DhcpMessag
   const uuid = message.options.get(OPTION.uuid);
   if (uuid !== undefined) options.set(OPTION.uuid, uuid);
   if (isPxe) options.set(OPTION.vendorSpecific, file === '' ? localBootMenu(server.address) : DOWNLOAD_THE_FILE);
-  if (client.ipxe !== undefined) options.set(OPTION.ipxe, BEFORE_THE_ROUTER);
+  if (client.ipxe !== undefined) options.set(OPTION.ipxe, IPXE_PRIORITY_OPTION);
   if (file !== '') {
     // Some ROMs read only these two options.
     if (isPxe) options.set(OPTION.tftpServer, latin1(server.address));
@@ -196,7 +196,7 @@ const DOWNLOAD_THE_FILE = Uint8Array.of(6, 1, 8, 255);
  * iPXE's own option 175: priority (1) of 1. iPXE otherwise takes the boot file of the DHCP server before that of a proxy, and a router that names
  * `undionly.kpxe` makes it load itself without end (`reprioritise_settings` in iPXE's core/settings.c).
  */
-const BEFORE_THE_ROUTER = Uint8Array.of(1, 1, 1);
+const IPXE_PRIORITY_OPTION = Uint8Array.of(1, 1, 1);
 
 /** A boot menu of one item, "local boot" (type 0), chosen at once: firmware goes on to its next boot entry within seconds. */
 function localBootMenu(address: string): Uint8Array {

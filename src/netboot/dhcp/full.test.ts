@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { answerFully, networkOfClient, type FullAnswer, type FullQuestion, type LeasedNetwork } from './full.ts';
-import { LeaseBook, numberOf, type LeasePlan } from './leases.ts';
+import { LeaseBook, ipv4ToNumber, type LeasePlan } from './leases.ts';
 import {
   addressBytes,
   addressText,
@@ -15,8 +15,8 @@ import {
 const CP_1 = '00:23:24:00:00:01';
 const PHONE = '02:00:00:00:00:aa';
 const PLAN: LeasePlan = {
-  from: numberOf('10.0.4.50'),
-  to: numberOf('10.0.4.52'),
+  from: ipv4ToNumber('10.0.4.50'),
+  to: ipv4ToNumber('10.0.4.52'),
   reserved: new Map([[CP_1, { address: '10.0.4.101', name: 'cp-1' }]]),
   taken: new Set(['10.0.4.51']),
 };
@@ -171,7 +171,7 @@ describe('networks behind relays', () => {
   });
 
   it('the relay is the router where the file names none, and a renewal that would take that away is left to the relay', () => {
-    const plan = { ...PLAN, from: numberOf('10.0.9.50'), to: numberOf('10.0.9.50'), reserved: new Map() };
+    const plan = { ...PLAN, from: ipv4ToNumber('10.0.9.50'), to: ipv4ToNumber('10.0.9.50'), reserved: new Map() };
     const far = new LeaseBook({ plan: () => plan, now: () => now, onLease: () => undefined });
     const ask = (type: number, fields: Sent) => send(PHONE, type, fields, { ...network('10.0.9.0/24'), book: far });
     const offered = ask(discover, { giaddr: '10.0.9.1' });

@@ -65,7 +65,7 @@ export type FullAnswer =
       readonly leased?: { readonly mac: string; readonly address: string };
     };
 
-const EVERYBODY = '255.255.255.255';
+const BROADCAST_ADDRESS = '255.255.255.255';
 const SILENT: FullAnswer = { kind: 'silent' };
 
 export function answerFully(question: FullQuestion): FullAnswer {
@@ -162,7 +162,7 @@ function refuse({ message, server }: FullQuestion): FullAnswer {
   const { giaddr } = message;
   return {
     kind: 'reply',
-    to: giaddr === NO_ADDRESS ? { address: EVERYBODY, port: 68 } : { address: giaddr, port: 67 },
+    to: giaddr === NO_ADDRESS ? { address: BROADCAST_ADDRESS, port: 68 } : { address: giaddr, port: 67 },
     message: { ...answerTo(message, options), ciaddr: NO_ADDRESS, yiaddr: NO_ADDRESS },
   };
 }
@@ -187,5 +187,5 @@ function answerTo(message: DhcpMessage, options: Map<number, Uint8Array>): DhcpM
 
 function destinationOf({ giaddr, ciaddr }: DhcpMessage): { readonly address: string; readonly port: 67 | 68 } {
   if (giaddr !== NO_ADDRESS) return { address: giaddr, port: 67 };
-  return { address: ciaddr === NO_ADDRESS ? EVERYBODY : ciaddr, port: 68 };
+  return { address: ciaddr === NO_ADDRESS ? BROADCAST_ADDRESS : ciaddr, port: 68 };
 }

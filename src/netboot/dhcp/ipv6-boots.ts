@@ -19,7 +19,7 @@ const OPTION = { clientId: 1, vendorClass: 16 } as const;
 const ALL_SERVERS = 'ff02::1:2';
 
 /** Listens on the interface with this IPv4 address. Does nothing if the interface has no IPv6 or the port is unavailable. */
-export async function hearIpv6Boots(address: string, tell: (boot: Ipv6Boot) => void): Promise<{ close(): void }> {
+export async function listenForIpv6Boots(address: string, tell: (boot: Ipv6Boot) => void): Promise<{ close(): void }> {
   const [name] =
     Object.entries(networkInterfaces()).find(([, own]) => own?.some((one) => one.address === address)) ?? [];
   const socket = createSocket({ type: 'udp6', reuseAddr: true, ipv6Only: true });

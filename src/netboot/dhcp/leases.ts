@@ -90,24 +90,24 @@ export class LeaseBook {
     for (const [holder, { address, until }] of this.#leases) if (holder !== mac && until > now) others.add(address);
     const isFree = (address: string): boolean =>
       !others.has(address) && !taken.has(address) && (this.#declined.get(address) ?? 0) <= now;
-    const isInRange = (address: string): boolean => numberOf(address) >= from && numberOf(address) <= to;
+    const isInRange = (address: string): boolean => ipv4ToNumber(address) >= from && ipv4ToNumber(address) <= to;
     for (const address of [this.#leases.get(mac)?.address, wanted])
       if (address !== undefined && isInRange(address) && isFree(address)) return address;
     const size = to - from + 1;
     // Start at a hash of the MAC, so that two servers with the same cluster file offer the same address.
     const start = [...mac].reduce((sum, character) => (sum * 31 + character.charCodeAt(0)) % 1_000_003, 7) % size;
     for (let step = 0; step < size; step += 1) {
-      const address = textOf(from + ((start + step) % size));
+      const address = numberToIpv4(from + ((start + step) % size));
       if (isFree(address)) return address;
     }
     return undefined;
   }
 }
 
-export function numberOf(address: string): number {
+export function ipv4ToNumber(address: string): number {
   return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
-function textOf(number: number): string {
+function numberToIpv4(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.');
 }

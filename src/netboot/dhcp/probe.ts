@@ -45,7 +45,7 @@ export interface ProbeOptions {
 const USUAL_MS = 4_000;
 /** As long as iPXE waits for an offer: 1, 2, 4 and 8 seconds (config/dhcp.h). */
 export const LONGEST_PROBE_MS = 15_000;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 /** Client architectures (option 93). Routers offer a different boot file for each. */
 const [BIOS, UEFI] = [0, 7];
@@ -67,14 +67,14 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
     });
     const speaker = await open(sockets, address);
     speaker.setBroadcast(true);
-    for (let ms = 0, isOffered = false; ms < (isOffered ? USUAL_MS : LONGEST_PROBE_MS); ms += LOOK_MS) {
+    for (let ms = 0, isOffered = false; ms < (isOffered ? USUAL_MS : LONGEST_PROBE_MS); ms += POLL_MS) {
       // Check before sleeping, so that the server has time to send a second reply.
       isOffered = [...found.values()].some((one) => one.givesAddresses && one.address !== besides);
       if (!isOffered && ms === USUAL_MS) options.onSilence?.();
       if (!isOffered && ms % USUAL_MS === 0)
         for (const [xid, type] of xids)
-          speaker.send(serializeDhcpMessage(question(mac, xid, type)), 67, '255.255.255.255');
-      await sleep(clock, LOOK_MS, signal);
+          speaker.send(serializeDhcpMessage(discoverMessage(mac, xid, type)), 67, '255.255.255.255');
+      await sleep(clock, POLL_MS, signal);
     }
     return [...found.values()];
   } catch (reason) {
@@ -94,7 +94,7 @@ async function open(sockets: Socket[], address: string | undefined): Promise<Soc
   return socket;
 }
 
-function question(mac: string, xid: number, type: number): DhcpMessage {
+function discoverMessage(mac: string, xid: number, type: number): DhcpMessage {
   return {
     op: 1,
     hardwareType: 1,

@@ -6,7 +6,15 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
-import { answerDhcp, chosenServer, LOOP_MS, type Answer, type BootPlan, type BootServer, type Told } from './answer.ts';
+import {
+  answerDhcp,
+  chosenServer,
+  LOOP_MS,
+  type Answer,
+  type BootPlan,
+  type BootServer,
+  type PastReply,
+} from './answer.ts';
 import { Recent } from '../recent.ts';
 import type { PassedSockets } from '../passed-sockets.ts';
 import type { BootClient } from './client.ts';
@@ -48,9 +56,9 @@ export type DhcpEvent =
   | { readonly kind: 'problem'; readonly why: string };
 
 /** Replies remembered per machine: enough for several requests for each candidate boot file. */
-const MOST_TOLD = 32;
+const MAX_PAST_REPLIES = 32;
 const WARN_AGAIN_MS = 10 * 60_000;
-const EVERYBODY = '255.255.255.255';
+const BROADCAST_ADDRESS = '255.255.255.255';
 
 export interface DhcpServer {
   /** False if another DHCP server holds port 67. That server must then direct machines here. */
@@ -75,7 +83,7 @@ class DhcpCore implements DhcpServer {
   hearsBroadcasts = true;
   readonly #options: DhcpServerOptions;
   readonly #sockets: Socket[] = [];
-  readonly #told = new Recent<readonly Told[]>(LOOP_MS);
+  readonly #told = new Recent<readonly PastReply[]>(LOOP_MS);
   readonly #secondServers = new Recent<true>(WARN_AGAIN_MS);
   #tellAll: ((reply: Uint8Array) => void) | undefined;
 
@@ -90,7 +98,7 @@ class DhcpCore implements DhcpServer {
     if (sockets.dhcp !== undefined) {
       const socket = await this.#listen(67, { descriptor: sockets.dhcp });
       socket.setBroadcast(true);
-      this.#tellAll = (reply) => socket.send(reply, 68, EVERYBODY);
+      this.#tellAll = (reply) => socket.send(reply, 68, BROADCAST_ADDRESS);
       return;
     }
     // Only a socket bound to all addresses receives broadcasts.
@@ -139,7 +147,7 @@ class DhcpCore implements DhcpServer {
     this.#sockets.push(socket);
     socket.on('error', (reason) => this.#options.tell({ kind: 'problem', why: messageOf(reason) }));
     socket.setBroadcast(true);
-    socket.connect(68, EVERYBODY);
+    socket.connect(68, BROADCAST_ADDRESS);
     await once(socket, 'connect');
     return socket;
   }
@@ -158,7 +166,7 @@ class DhcpCore implements DhcpServer {
     const isRequest = messageTypeOf(message) === MESSAGE_TYPE.request;
     if (answer.kind === 'reply') {
       const one = { file: answer.file, xid: message.xid, time: now };
-      if (port === 67 && !isRequest) this.#told.set(mac, [...told, one].slice(-MOST_TOLD), now);
+      if (port === 67 && !isRequest) this.#told.set(mac, [...told, one].slice(-MAX_PAST_REPLIES), now);
     }
     if (givesAddresses) {
       if (isRequest) this.#warnOfSecondServer(message, now);
@@ -187,7 +195,7 @@ class DhcpCore implements DhcpServer {
     }
     const { to, leased } = answer;
     const reply = serializeDhcpMessage(answer.message);
-    if (to.address === EVERYBODY) this.#tellAll?.(reply);
+    if (to.address === BROADCAST_ADDRESS) this.#tellAll?.(reply);
     else socket.send(reply, to.port, to.address);
     if (leased !== undefined) tell({ kind: 'address', ...leased, by: server.address });
   }
@@ -235,14 +243,14 @@ async function bind(socket: Socket, port: number, { address, descriptor }: Liste
   }
 }
 
-export interface PortPlace {
+export interface ListenEndpoint {
   readonly protocol: 'UDP' | 'TCP';
   readonly address: string;
   readonly port: number;
 }
 
 /** Explains why a port could not be opened and how to fix it. This is often the first error that users see. */
-export function portProblem(reason: unknown, { protocol, address, port }: PortPlace): IchorError {
+export function portProblem(reason: unknown, { protocol, address, port }: ListenEndpoint): IchorError {
   const code = codeOf(reason);
   const hints: Readonly<Record<string, string>> = {
     EACCES: `Ports below 1024 are privileged: run it as root, or give Node.js CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=).`,

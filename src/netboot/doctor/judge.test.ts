@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findNetbootSymptoms, NETBOOT_SYMPTOMS } from '../../catalog/netboot-symptoms.ts';
 import type { BootStep, Timeline } from '../boot/timeline.ts';
-import { closedIn, judgeNetboot, type NetbootEvidence } from './judge.ts';
+import { findClosedPorts, judgeNetboot, type NetbootEvidence } from './judge.ts';
 
 const WELL: NetbootEvidence = {
   address: '10.0.4.2',
@@ -153,7 +153,7 @@ it.each([
   ['chain input { type filter hook input priority filter; policy accept; }', []],
   ['-P INPUT DROP\n-A INPUT -p udp -m udp --dport 67:69 -j ACCEPT', ['UDP 4011']],
 ])('a firewall that lets in only what it names: %s', (rules, closed) => {
-  expect(closedIn(rules, ['UDP 67', 'UDP 69', 'UDP 4011'])).toEqual(closed);
+  expect(findClosedPorts(rules, ['UDP 67', 'UDP 69', 'UDP 4011'])).toEqual(closed);
 });
 
 // @proves S4-51 S4-52 S4-53

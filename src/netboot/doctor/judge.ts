@@ -30,7 +30,7 @@ export interface NetbootEvidence {
   /** Required ports that no rule of a default-deny firewall mentions. Absent if the rules were not read. */
   readonly closed?: readonly string[];
   /** The results of downloading the boot files as a machine would. */
-  readonly fetched: readonly FetchedThing[];
+  readonly fetched: readonly FetchResult[];
 }
 
 export interface TakenPort {
@@ -41,7 +41,7 @@ export interface TakenPort {
   readonly isShared: boolean;
 }
 
-export interface FetchedThing {
+export interface FetchResult {
   /** `tftp://10.0.4.2/snponly.efi` */
   readonly url: string;
   /** Absent if the download succeeded. */
@@ -234,7 +234,7 @@ function judgeFetched({ fetched }: NetbootEvidence): readonly NetbootCheck[] {
  * Finds closed ports in the text of nftables or iptables rules, without evaluating them: under a drop policy, a port that no rule mentions is
  * closed. Entries of `needed` look like `UDP 67`.
  */
-export function closedIn(rules: string, needed: readonly string[]): readonly string[] {
+export function findClosedPorts(rules: string, needed: readonly string[]): readonly string[] {
   const isStrict = /hook input [^}]*?policy drop|-P INPUT DROP/.test(rules);
   const isNamed = (port = ''): boolean => new RegExp(`\\b${port}\\b`).test(rules);
   return isStrict ? needed.filter((one) => !isNamed(one.split(' ')[1])) : [];

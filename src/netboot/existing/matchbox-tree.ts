@@ -43,7 +43,7 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
   }
   // Groups with more selectors come first. Ties are sorted by selector text, descending.
   const sorted = groups.toSorted(
-    (one, other) => other.selector.length - one.selector.length || (textOf(one) < textOf(other) ? 1 : -1),
+    (one, other) => other.selector.length - one.selector.length || (selectorText(one) < selectorText(other) ? 1 : -1),
   );
   problems.push(...deadGroups(sorted, profiles));
   return {
@@ -114,8 +114,8 @@ function deadGroups(groups: readonly Group[], profiles: ReadonlyMap<string, unkn
       else if (!LABELS.has(key) && LABELS.has(key.toLowerCase()))
         problems.push(`${place} matches no machine: its selector has to say ${key.toLowerCase()}, not ${key}`);
     }
-    const before = seen.get(textOf(group));
-    if (before === undefined) seen.set(textOf(group), group.id);
+    const before = seen.get(selectorText(group));
+    if (before === undefined) seen.set(selectorText(group), group.id);
     else problems.push(`${place} is never chosen: groups/${before}.json is for the same machines`);
     return problems;
   });
@@ -134,7 +134,7 @@ function scalar(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-function textOf({ selector }: Group): string {
+function selectorText({ selector }: Group): string {
   return selector.map(([key, value]) => `${key}=${value}`).join(',');
 }
 

@@ -1,6 +1,6 @@
 /** Describes the folder that `ichor export netboot` writes, and how to use it. */
 import { firmwareOrder } from '../../catalog/boot.ts';
-import { imagesOf, isToldOfConfig } from '../boot-target.ts';
+import { imagesOf, hasConfigUrl } from '../boot-target.ts';
 import { firmwareFor, firstScript, type NetbootRequest } from './request.ts';
 
 export function netbootReadme(request: NetbootRequest): string {
@@ -18,7 +18,7 @@ export function netbootReadme(request: NetbootRequest): string {
 
 Made by \`ichor export netboot\`; make it again when the cluster file changes. Nothing here is secret, and nothing secret belongs here: a
 machine starts Talos in memory and ${
-    targets.some(({ image }) => isToldOfConfig(image))
+    targets.some(({ image }) => hasConfigUrl(image))
       ? 'asks `ichor serve config` for its config, which has to run when it boots'
       : 'waits in maintenance, and `ichor apply` sends its config over the encrypted Talos API'
   }. Never put a

@@ -3,15 +3,15 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, wallClock, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import type { BootDesk, BootScript } from '../boot/desk.ts';
+import type { BootDecider, BootScript } from '../boot/desk.ts';
 import type { BootingMachine } from '../boot/directory.ts';
 import { parseMac } from '../mac.ts';
 import { servedPath } from '../served-path.ts';
-import { HeldFiles } from './held-files.ts';
+import { FileCache } from './held-files.ts';
 import { sendFile, type ServedFile } from './served-file.ts';
 
 export interface BootListenerOptions {
-  readonly desk: BootDesk;
+  readonly desk: BootDecider;
   readonly clock: Clock;
   /** Looks up a file by its path under the root. The path contains no `..`. */
   findFile(path: string): ServedFile | undefined;
@@ -37,7 +37,7 @@ export interface DescribedMachine extends BootingMachine {
 /** Firmware keeps a connection while it unpacks what it has fetched; Node's five seconds would cut it off. */
 const KEEP_ALIVE_MS = 65_000;
 const LONGEST_VALUE = 64;
-const MOST_CARDS = 16;
+const MAX_NICS = 16;
 /** Paths of the first script. The last two support USB sticks and DHCP servers set up for matchbox or `ichor export netboot`. */
 const LEAD_SCRIPTS: ReadonlySet<string> = new Set(['/boot.ipxe', '/boot.ipxe.0', '/ipxe/boot.ipxe']);
 const BROKEN_BY_CLIENT: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
@@ -50,7 +50,7 @@ export interface BootListener {
 }
 
 export function createBootListener(options: BootListenerOptions): BootListener {
-  const held = new HeldFiles(options.clock);
+  const held = new FileCache(options.clock);
   const answering = { ...options, held };
   const server = createServer((request, response) => {
     answer(answering, request, response).catch((reason: unknown) => {
@@ -70,11 +70,11 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   };
 }
 
-interface Answering extends BootListenerOptions {
-  readonly held: HeldFiles;
+interface ListenerContext extends BootListenerOptions {
+  readonly held: FileCache;
 }
 
-async function answer(options: Answering, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function answer(options: ListenerContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { desk } = options;
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
@@ -167,7 +167,7 @@ function describedMachine(fields: URLSearchParams): DescribedMachine {
   };
   const [uuid, serial, maker, product] = ['uuid', 'serial', 'maker', 'product'].map(told);
   const mac = parseMac(fields.get('mac') ?? '');
-  const cards = (fields.get('macs') ?? '').split(',', MOST_CARDS).flatMap((text) => parseMac(text) ?? []);
+  const cards = (fields.get('macs') ?? '').split(',', MAX_NICS).flatMap((text) => parseMac(text) ?? []);
   const otherMacs = cards.filter((one) => one !== mac);
   return {
     ...(mac !== undefined && { mac }),

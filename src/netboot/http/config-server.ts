@@ -5,11 +5,11 @@
 import { messageOf } from '../../base/errors.ts';
 import type { Clock, Random } from '../../base/system.ts';
 import type { ConfigServerEvent, ConfigServerFact } from './event.ts';
-import { jsonAnswer, textAnswer, type Answer, type Asked } from './exchange.ts';
+import { jsonAnswer, textAnswer, type Answer, type ConfigRequest } from './exchange.ts';
 import { Grants, type Grant } from './grants.ts';
 import { machineFrom, type AskingMachine } from './machine.ts';
 import { DeviceRequests, REQUEST_LIFETIME_MS, type DeviceRequest } from './requests.ts';
-import { isArmed, isGivenTo, standingsAfter, type Standing, type Standings } from './standing.ts';
+import { isArmed, isGivenTo, applyDeliveryEvent, type DeliveryState, type DeliveryStates } from './standing.ts';
 
 /** The cluster file, as it is at the moment of the request. */
 export interface ConfigSource {
@@ -34,9 +34,9 @@ export interface ConfigServerParts {
   /** A document without any secret, with which Talos goes to maintenance. */
   readonly maintenance: string;
   /** State of an earlier server: windows that are still open, and nodes that got their config. */
-  readonly standings?: Standings;
+  readonly standings?: DeliveryStates;
   /** Reads the current state shared by all servers of the cluster. Absent if this is the only server. */
-  latest?(): Promise<Standings>;
+  latest?(): Promise<DeliveryStates>;
   /** Servers on other computers use the same records: no config is sent while `latest` fails. */
   readonly isShared?: boolean;
   /**
@@ -49,7 +49,7 @@ export interface ConfigServerParts {
 }
 
 export interface ConfigServer {
-  answer(asked: Asked): Promise<Answer>;
+  answer(asked: ConfigRequest): Promise<Answer>;
   /** Gives the machine that shows this code its config, or sends it to maintenance. Returns false if the code is unknown. */
   approve(userCode: string, verdict: 'config' | 'maintenance'): boolean;
   /** The next machine that asks as this node within the time gets its config, once. */
@@ -82,7 +82,7 @@ class ConfigServerCore {
   readonly #parts: ConfigServerParts;
   readonly #requests: DeviceRequests;
   readonly #grants: Grants;
-  #standings: Standings;
+  #standings: DeliveryStates;
   #refreshedAt = -Infinity;
 
   constructor(parts: ConfigServerParts) {
@@ -92,7 +92,7 @@ class ConfigServerCore {
     this.#standings = parts.standings ?? new Map();
   }
 
-  async answer(asked: Asked): Promise<Answer> {
+  async answer(asked: ConfigRequest): Promise<Answer> {
     switch (`${asked.method} ${asked.path}`) {
       case 'POST /device/code':
         return this.#begin(asked);
@@ -136,7 +136,7 @@ class ConfigServerCore {
     if (standing !== undefined && standing.isInstalled !== true) await this.#tell({ kind: 'installed', node });
   }
 
-  #begin(asked: Asked): Answer {
+  #begin(asked: ConfigRequest): Answer {
     const request = this.#requests.begin(machineFrom(asked), this.#now());
     if (request === undefined) return textAnswer(503, 'Too many machines ask at once.\n');
     return jsonAnswer(200, {
@@ -148,7 +148,7 @@ class ConfigServerCore {
     });
   }
 
-  async #poll({ form }: Asked): Promise<Answer> {
+  async #poll({ form }: ConfigRequest): Promise<Answer> {
     const request = this.#requests.find(form.get('device_code') ?? '', this.#now());
     if (request === undefined) return jsonAnswer(400, { error: 'expired_token' });
     const decision = await this.#decide(request);
@@ -198,7 +198,7 @@ class ConfigServerCore {
     return undefined;
   }
 
-  #mayAskAgain(standing: Standing, machine: AskingMachine): boolean {
+  #mayAskAgain(standing: DeliveryState, machine: AskingMachine): boolean {
     return this.#parts.hearsOfInstalls === true && isGivenTo(standing, machine);
   }
 
@@ -209,7 +209,7 @@ class ConfigServerCore {
     await this.#tell({ kind: 'waiting', machine: request.machine, ...waiting });
   }
 
-  async #serve({ bearer, address }: Asked): Promise<Answer> {
+  async #serve({ bearer, address }: ConfigRequest): Promise<Answer> {
     if (bearer === undefined) {
       await this.#tell({ kind: 'turned-away', address, why: 'its kernel has no talos.config.oauth arguments' });
       return textAnswer(401, 'talos.config.oauth.* is missing\n');
@@ -271,7 +271,7 @@ class ConfigServerCore {
   async #tell(fact: ConfigServerFact): Promise<void> {
     const event = { v: 1, time: this.#now(), ...fact } as const;
     // Updated first, so that requests during the write see the new state.
-    this.#standings = standingsAfter(this.#standings, event);
+    this.#standings = applyDeliveryEvent(this.#standings, event);
     await this.#parts.tell(event);
   }
 

@@ -1,6 +1,6 @@
 /** HTTP requests and responses as plain data. `listener.ts` handles the network. */
 
-export interface Asked {
+export interface ConfigRequest {
   readonly method: string;
   readonly path: string;
   /** The origin that the machine used to reach this server: `https://10.0.4.2:8443`. */

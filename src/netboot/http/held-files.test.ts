@@ -3,18 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createManualClock, type ManualClock } from '../../../test/support/manual-clock.ts';
-import { HeldFiles, type HeldFile } from './held-files.ts';
+import { FileCache, type CachedFileHandle } from './held-files.ts';
 
 const content = Buffer.from(Array.from({ length: 9 * 2 ** 20 }, (_, index) => (index * 31) >> 3));
 let folder: string;
 let clock: ManualClock;
-let held: HeldFiles;
+let held: FileCache;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ichor-held-'));
   writeFileSync(join(folder, 'image'), content);
   clock = createManualClock();
-  held = new HeldFiles(clock);
+  held = new FileCache(clock);
 });
 
 afterEach(() => {
@@ -28,7 +28,7 @@ const file = (sizeBytes = content.length): { path: string; sizeBytes: number; ta
   tag: 'one',
 });
 
-async function read(taken: HeldFile | undefined, from: number, to: number): Promise<Buffer> {
+async function read(taken: CachedFileHandle | undefined, from: number, to: number): Promise<Buffer> {
   const pieces: Buffer[] = [];
   for await (const piece of taken?.read(from, to) ?? []) pieces.push(piece);
   return Buffer.concat(pieces);

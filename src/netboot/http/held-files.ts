@@ -6,7 +6,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import type { Clock } from '../../base/system.ts';
 import type { ServedFile } from './served-file.ts';
 
-export interface HeldFile {
+export interface CachedFileHandle {
   /** From byte `from` to byte `to`, included. */
   read(from: number, to: number): AsyncGenerator<Buffer>;
   /** Call once for each `take`. */
@@ -16,24 +16,24 @@ export interface HeldFile {
 /** Large enough to make the per-chunk overhead negligible. */
 const PIECE_BYTES = 32 * 2 ** 20;
 /** Room for the images of three versions. */
-const MOST_BYTES = 512 * 2 ** 20;
+const MAX_CACHE_BYTES = 512 * 2 ** 20;
 const KEEP_MS = 60_000;
 
-export class HeldFiles {
+export class FileCache {
   readonly #clock: Pick<Clock, 'setTimer'>;
-  readonly #files = new Map<string, OneFile>();
+  readonly #files = new Map<string, CachedFile>();
 
   constructor(clock: Pick<Clock, 'setTimer'>) {
     this.#clock = clock;
   }
 
   /** Returns undefined if the cache is full. */
-  take(file: ServedFile): HeldFile | undefined {
+  take(file: ServedFile): CachedFileHandle | undefined {
     const key = `${file.tag} ${file.sizeBytes} ${file.path}`;
     const known = this.#files.get(key);
     const held = [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (known === undefined && held + file.sizeBytes > MOST_BYTES) return undefined;
-    const taken = known ?? new OneFile(file);
+    if (known === undefined && held + file.sizeBytes > MAX_CACHE_BYTES) return undefined;
+    const taken = known ?? new CachedFile(file);
     this.#files.set(key, taken);
     taken.users += 1;
     taken.cancelEnd?.();
@@ -51,14 +51,14 @@ export class HeldFiles {
     for (const [key, file] of this.#files) this.#drop(key, file);
   }
 
-  #drop(key: string, file: OneFile): void {
+  #drop(key: string, file: CachedFile): void {
     file.cancelEnd?.();
     this.#files.delete(key);
     file.close();
   }
 }
 
-class OneFile {
+class CachedFile {
   users = 0;
   cancelEnd: (() => void) | undefined;
   readonly sizeBytes: number;

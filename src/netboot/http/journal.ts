@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Journal } from '../../store/journal.ts';
 import type { ConfigServerEvent } from './event.ts';
-import { standingsAfter, type Standings } from './standing.ts';
+import { applyDeliveryEvent, type DeliveryStates } from './standing.ts';
 
 /** All servers of a cluster share one file, whether they run in sequence or concurrently. */
 const RUN_ID = 'config-server';
@@ -37,9 +37,9 @@ const record = z.object({
 
 export interface ServerJournal {
   /** The state when the journal was opened. */
-  readonly standings: Standings;
+  readonly standings: DeliveryStates;
   /** Reads the current state from the records of all the cluster's servers. */
-  latest(): Promise<Standings>;
+  latest(): Promise<DeliveryStates>;
   keep(event: ConfigServerEvent): Promise<void>;
 }
 
@@ -51,15 +51,15 @@ export async function openServerJournal(
   /** Events that are still being written, which a concurrent `latest` could miss. */
   const own = new Set<ConfigServerEvent>();
   let seq = 0;
-  async function latest(): Promise<Standings> {
+  async function latest(): Promise<DeliveryStates> {
     const records = await journal.read(cluster.name, RUN_ID);
     seq = Math.max(seq, records.length);
-    let standings: Standings = new Map();
+    let standings: DeliveryStates = new Map();
     for (const found of records) {
       const { success, data } = record.safeParse(found);
-      if (success && data.cluster === cluster.id) standings = standingsAfter(standings, data);
+      if (success && data.cluster === cluster.id) standings = applyDeliveryEvent(standings, data);
     }
-    for (const event of own) standings = standingsAfter(standings, event);
+    for (const event of own) standings = applyDeliveryEvent(standings, event);
     return standings;
   }
   return {

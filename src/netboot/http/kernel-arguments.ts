@@ -2,14 +2,14 @@
  * Kernel arguments that tell Talos where the config server is, how to authenticate and which CA to trust. None is secret, so they can go into
  * a public script.
  */
-import { TOLD_VARIABLES } from './machine.ts';
+import { IDENTITY_VARIABLES } from './machine.ts';
 
 /** `authority` is the PEM of the server's CA. Omit it for plain HTTP. */
 export function configArguments(url: string, authority?: string): readonly string[] {
   return [
     `talos.config=${url}/config`,
     'talos.config.oauth.client_id=ichor',
-    ...TOLD_VARIABLES.map((name) => `talos.config.oauth.extra_variable=${name}`),
+    ...IDENTITY_VARIABLES.map((name) => `talos.config.oauth.extra_variable=${name}`),
     // Since Talos 1.11; read before `talos.config` is fetched.
     ...(authority === undefined ? [] : [`talos.config.early=${inlineConfig(trustedRoot(authority))}`]),
   ];

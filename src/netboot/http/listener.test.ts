@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Answer, Asked } from './exchange.ts';
+import type { Answer, ConfigRequest } from './exchange.ts';
 import { createConfigListener } from './listener.ts';
 import { neighbourIn, neighbourInArpOutput } from './neighbours.ts';
 
 const listeners: ReturnType<typeof createConfigListener>[] = [];
 
 async function open(
-  answer: (asked: Asked) => Promise<Answer>,
+  answer: (asked: ConfigRequest) => Promise<Answer>,
   neighbourOf = async () => '02:00:00:00:00:01',
 ): Promise<number> {
   const listener = createConfigListener({
@@ -32,7 +32,7 @@ afterEach(() => {
 
 describe('the listener of the config server', () => {
   it('passes on who asks for what, and lets nobody keep the answer', async () => {
-    const asked: Asked[] = [];
+    const asked: ConfigRequest[] = [];
     const settled: boolean[] = [];
     const port = await open(async (question) => {
       asked.push(question);

@@ -4,7 +4,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { ConfigServer } from './config-server.ts';
-import type { Answer, Asked } from './exchange.ts';
+import type { Answer, ConfigRequest } from './exchange.ts';
 
 export interface ListenerOptions {
   readonly server: Pick<ConfigServer, 'answer'>;
@@ -45,7 +45,7 @@ async function pass(
   const address = (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const path = (request.url ?? '').split('?')[0] ?? '';
   const bearer = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
-  const asked: Asked = {
+  const asked: ConfigRequest = {
     method: request.method ?? '',
     path,
     origin: `${tls === undefined ? 'http' : 'https'}://${request.headers.host ?? ''}`,
@@ -61,7 +61,7 @@ async function pass(
 async function lookUpNeighbour(
   neighbourOf: ListenerOptions['neighbourOf'],
   address: string,
-): Promise<Pick<Asked, 'neighbour' | 'neighbourError'>> {
+): Promise<Pick<ConfigRequest, 'neighbour' | 'neighbourError'>> {
   try {
     return optional('neighbour', await neighbourOf(address));
   } catch (reason) {

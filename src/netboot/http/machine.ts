@@ -1,5 +1,5 @@
 /** A machine that asks for its config: the identity that it claims, which anybody could claim, and the facts that the server sees. */
-import type { Asked } from './exchange.ts';
+import type { ConfigRequest } from './exchange.ts';
 
 export interface AskingMachine {
   readonly uuid?: string;
@@ -15,13 +15,13 @@ export interface AskingMachine {
 }
 
 /** The kernel arguments ask Talos for exactly these (`talos.config.oauth.extra_variable`). */
-export const TOLD_VARIABLES = ['uuid', 'mac', 'serial'] as const;
+export const IDENTITY_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 
 /** Values are shown to the user, so they are truncated. Real ones are shorter than this. */
 const LONGEST_VALUE = 64;
 
-export function machineFrom({ form, address, neighbour, neighbourError }: Asked): AskingMachine {
-  const told = (name: (typeof TOLD_VARIABLES)[number]): string | undefined => {
+export function machineFrom({ form, address, neighbour, neighbourError }: ConfigRequest): AskingMachine {
+  const told = (name: (typeof IDENTITY_VARIABLES)[number]): string | undefined => {
     const value = (form.get(name) ?? '').slice(0, LONGEST_VALUE).replaceAll(/[^\x20-\x7e]|`/g, '?');
     return value === '' ? undefined : value;
   };

@@ -19,7 +19,7 @@ export interface DeviceRequest {
 /** Half an hour, as in the RFC's example; then Talos shows another code. */
 export const REQUEST_LIFETIME_MS = 30 * 60_000;
 /** More than will ever boot at once. Further requests are noise or an attack. */
-const MOST_REQUESTS = 1_024;
+const MAX_OPEN_REQUESTS = 1_024;
 
 /** Without vowels, so that the codes form no words (RFC 8628 §6.1). */
 const LETTERS = 'BCDFGHJKLMNPQRSTVWXZ';
@@ -36,7 +36,7 @@ export class DeviceRequests {
   begin(machine: AskingMachine, now: number): DeviceRequest | undefined {
     for (const request of this.#open.values())
       if (request.expiresAt <= now || isSameMachine(request.machine, machine)) this.#open.delete(request.deviceCode);
-    if (this.#open.size >= MOST_REQUESTS) return undefined;
+    if (this.#open.size >= MAX_OPEN_REQUESTS) return undefined;
     const request: DeviceRequest = {
       deviceCode: secretText(this.#random),
       userCode: this.#newUserCode(),

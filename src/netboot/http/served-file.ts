@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import type { HeldFiles } from './held-files.ts';
+import type { FileCache } from './held-files.ts';
 
 export interface ServedFile {
   /** The local file system path. */
@@ -26,7 +26,7 @@ export async function sendFile(
   { method, headers, url = '' }: Pick<IncomingMessage, 'method' | 'headers' | 'url'>,
   response: ServerResponse,
   file: ServedFile,
-  held: HeldFiles,
+  held: FileCache,
 ): Promise<number> {
   const { path, sizeBytes, tag } = file;
   const etag = `"${tag}"`;

@@ -5,7 +5,7 @@
 import type { ConfigServerFact } from './event.ts';
 import { isSameMachine, type ComparedMachine } from './machine.ts';
 
-export interface Standing {
+export interface DeliveryState {
   /** The end of the window in which the config is served without approval. Absent if the node was never armed. */
   readonly until?: number;
   /** When sending the config last began. If the server died meanwhile, the config may not have arrived. */
@@ -16,10 +16,10 @@ export interface Standing {
   readonly isInstalled?: true;
 }
 
-export type Standings = ReadonlyMap<string, Standing>;
+export type DeliveryStates = ReadonlyMap<string, DeliveryState>;
 
 /** The subset of event fields used here, so that a journal record also fits. */
-export interface StandingEvent {
+export interface DeliveryEvent {
   readonly kind: ConfigServerFact['kind'];
   readonly time: number;
   readonly node?: string | undefined;
@@ -29,7 +29,7 @@ export interface StandingEvent {
 }
 
 /** Applies one event. All servers apply the events in stored order, and so reach the same state. */
-export function standingsAfter(before: Standings, event: StandingEvent): Standings {
+export function applyDeliveryEvent(before: DeliveryStates, event: DeliveryEvent): DeliveryStates {
   const { kind, time, node, until, machine, by } = event;
   if (node === undefined) return before;
   const { servedTo } = before.get(node) ?? {};
@@ -57,11 +57,11 @@ export function standingsAfter(before: Standings, event: StandingEvent): Standin
   }
 }
 
-export function isArmed(standing: Standing | undefined, now: number): boolean {
+export function isArmed(standing: DeliveryState | undefined, now: number): boolean {
   return standing?.until !== undefined && standing.until > now && standing.isInstalled !== true;
 }
 
 /** A machine that restarts before it is installed has lost its config, and asks for it again. */
-export function isGivenTo({ servedTo }: Standing, machine: ComparedMachine): boolean {
+export function isGivenTo({ servedTo }: DeliveryState, machine: ComparedMachine): boolean {
   return servedTo !== undefined && isSameMachine(servedTo, machine);
 }

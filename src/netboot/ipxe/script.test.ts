@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { runIpxe, type IpxeMachine, type IpxeOutcome } from '../../sim/firmware/ipxe.ts';
 import type { BootTarget } from '../boot-target.ts';
-import { holdScript, leadScript, leadTo, machineScript, profileScript } from './script.ts';
+import { holdScript, leadScript, identifyScript, machineScript, profileScript } from './script.ts';
 
 const [SERVER, SECOND] = ['http://10.0.4.2:8080', 'http://10.0.4.3:8080'];
 const [MAC, OTHER] = ['00:23:24:00:00:01', '00:23:24:00:00:02'];
@@ -26,7 +26,7 @@ type Scripts = (path: string, origin: string) => string | undefined;
 const served =
   (own: (origin: string) => string): Scripts =>
   (path, origin) =>
-    path === '/ipxe' ? own(origin) : path.endsWith('/boot.ipxe') ? leadTo(origin) : undefined;
+    path === '/ipxe' ? own(origin) : path.endsWith('/boot.ipxe') ? identifyScript(origin) : undefined;
 
 const exported: Scripts = (path, origin) => {
   if (path === '/ipxe/boot.ipxe') return leadScript(origin);

@@ -2,9 +2,9 @@
  * iPXE scripts: one for each machine, and one that leads each machine to its own. They use only commands that iPXE has had since 2019, so
  * that the ROM in an old card runs them. None has a secret, because anybody may fetch them.
  */
-import { isToldOfConfig, type BootTarget } from '../boot-target.ts';
+import { hasConfigUrl, type BootTarget } from '../boot-target.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
-import { echoed } from './words.ts';
+import { sanitizeForIpxe } from './words.ts';
 
 export const MADE_BY = 'made by `ichor export netboot`';
 
@@ -72,7 +72,7 @@ function tryAgain(what: string, firstScript: string): readonly string[] {
 
 function whereConfigIs(image: BootTarget['image'], isInstalled: boolean): string {
   if (isInstalled) return 'the same that its disk has; the config is there too.';
-  return isToldOfConfig(image)
+  return hasConfigUrl(image)
     ? 'which asks the config server for its config: there is none here.'
     : 'in maintenance: the config comes over the Talos API, never from here.';
 }
@@ -98,7 +98,7 @@ export function leadScript(server: string): string {
  * The script that sends the machine's URL-encoded identity, so that the server can choose what it boots. Set `isOffline` if iPXE autoloads the
  * script before it has an address.
  */
-export function leadTo(server: string, isOffline = false): string {
+export function identifyScript(server: string, isOffline = false): string {
   const about = [
     'mac=${netX/mac:hexhyp}',
     `macs=${CARDS.map((card) => `\${${card}/mac:hexhyp}`).join(',')}`,
@@ -127,7 +127,7 @@ export function profileScript(
 ): string {
   return lines([
     '#!ipxe',
-    `# By groups/${echoed(group)}.json of matchbox.`,
+    `# By groups/${sanitizeForIpxe(group)}.json of matchbox.`,
     'imgfree',
     `kernel ${[kernel, ...args, ...more].join(' ')} || goto failed`,
     ...initrd.map((file) => `initrd ${file} || goto failed`),
@@ -137,14 +137,14 @@ export function profileScript(
 }
 
 export function diskScript(why: string): string {
-  return lines(['#!ipxe', `echo ${echoed(why)}: booting from the disk`, LOCAL_BOOT]);
+  return lines(['#!ipxe', `echo ${sanitizeForIpxe(why)}: booting from the disk`, LOCAL_BOOT]);
 }
 
 /** Asks again every ten seconds, until the machine is known or somebody at its console ends the wait. */
 export function holdScript(why: string, server: string): string {
   return lines([
     '#!ipxe',
-    `echo This machine waits: ${echoed(why)}.`,
+    `echo This machine waits: ${sanitizeForIpxe(why)}.`,
     'echo MAC ${netX/mac}, UUID ${uuid}, serial number ${serial}',
     'prompt --timeout 10000 Press any key to boot from the disk instead. && goto disk ||',
     `chain --replace --autofree ${server}/boot.ipxe || goto failed`,

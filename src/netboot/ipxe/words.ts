@@ -9,7 +9,7 @@ export function commandEndIn(text: string): string | undefined {
 }
 
 /** Removes iPXE's special characters, to make the text safe for `echo` and comments. */
-export function echoed(text: string): string {
+export function sanitizeForIpxe(text: string): string {
   return text.replaceAll(/\p{Cc}|[$&|;#\\]/gu, ' ');
 }
 

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, type Clock } from '../../base/system.ts';
 
-export interface TftpErrand {
+export interface TftpFetchOptions {
   readonly server: string;
   readonly port?: number;
   readonly file: string;
@@ -15,10 +15,10 @@ export interface TftpErrand {
 
 const BLOCK_BYTES = 512;
 /** A lost packet is sent again by the server within this time. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 /** Returns the file's size in bytes. */
-export async function fetchByTftp({ server, port = 69, file, from, clock, signal }: TftpErrand): Promise<number> {
+export async function fetchByTftp({ server, port = 69, file, from, clock, signal }: TftpFetchOptions): Promise<number> {
   const socket = createSocket('udp4');
   let blocks = 0;
   let size: number | undefined;
@@ -47,7 +47,7 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
     socket.send(Buffer.concat([Buffer.of(0, 1), Buffer.from(`${file}\0octet\0`, 'latin1')]), port, server);
     while (size === undefined && problem === undefined) {
       hurry = new AbortController();
-      const isAnswered = await sleep(clock, PATIENCE_MS, AbortSignal.any([signal, hurry.signal])).then(
+      const isAnswered = await sleep(clock, TIMEOUT_MS, AbortSignal.any([signal, hurry.signal])).then(
         () => false,
         () => true,
       );

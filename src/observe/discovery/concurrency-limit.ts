@@ -1,13 +1,13 @@
 /** Limits the number of concurrent tasks. Waiting tasks start in FIFO order. */
 
 /** Releases the slot. Call it once. */
-export type Leave = () => void;
+export type ReleaseSlot = () => void;
 
 export interface Limiter {
   /** Undefined if all slots are taken. */
-  tryEnter(): Leave | undefined;
+  tryEnter(): ReleaseSlot | undefined;
   /** Waits for a slot. Rejects with the signal's reason if aborted first. */
-  enter(signal?: AbortSignal): Promise<Leave>;
+  enter(signal?: AbortSignal): Promise<ReleaseSlot>;
   run<T>(task: () => Promise<T>): Promise<T>;
 }
 
@@ -25,13 +25,13 @@ export function createLimiter(limit: number): Limiter {
     next();
   }
 
-  function tryEnter(): Leave | undefined {
+  function tryEnter(): ReleaseSlot | undefined {
     if (free === 0) return undefined;
     free -= 1;
     return leave;
   }
 
-  function enter(signal?: AbortSignal): Promise<Leave> {
+  function enter(signal?: AbortSignal): Promise<ReleaseSlot> {
     const place = tryEnter();
     if (place !== undefined) return Promise.resolve(place);
     return new Promise((resolve, reject) => {

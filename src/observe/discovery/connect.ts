@@ -12,7 +12,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind, talosVersionKind, type MachineStatus } from '../../talos-api/resources/machine-status.ts';
 import { identityOf, readLinks, readSystem } from '../facts/identity.ts';
 import type { MachineIdentity, ObservedLink, Reached } from '../facts/observation.ts';
-import { patiently } from './patient-session.ts';
+import { withLongerTimeouts } from './patient-session.ts';
 import { ProxyError } from '../../base/proxy-routes.ts';
 
 /** Timeout for a machine's first answer, on the injected clock. */
@@ -20,7 +20,7 @@ export const FIRST_ANSWER_MS = 3_000;
 
 export type Unreached = Reached & { readonly kind: 'foreign' | 'mistaken' | 'unreachable' };
 
-export type Meeting =
+export type ConnectResult =
   | {
       readonly kind: 'met';
       readonly mode: 'maintenance' | 'secure';
@@ -35,7 +35,7 @@ export type Meeting =
     }
   | { readonly kind: 'closed'; readonly reached: Unreached };
 
-export interface MeetRequest {
+export interface ConnectRequest {
   readonly connector: TalosConnector;
   readonly credentials: TalosCredentials;
   /** The node name or address to use in messages. */
@@ -47,30 +47,34 @@ export interface MeetRequest {
 }
 
 /** Rejects only when stopped. */
-export async function meet(request: MeetRequest, signal: AbortSignal): Promise<Meeting> {
+export async function connectToMachine(request: ConnectRequest, signal: AbortSignal): Promise<ConnectResult> {
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
   const session = connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint });
-  return enter(request.isPatient === true ? patiently(session) : session, signal);
+  return enter(request.isPatient === true ? withLongerTimeouts(session) : session, signal);
 }
 
 /** Connects through a control plane, for a node that has its config but cannot be reached from here. */
-export async function meetThrough(request: MeetRequest, via: TalosTarget, signal: AbortSignal): Promise<Meeting> {
+export async function connectViaControlPlane(
+  request: ConnectRequest,
+  via: TalosTarget,
+  signal: AbortSignal,
+): Promise<ConnectResult> {
   const target: TalosTarget = { node: request.name, host: request.address, port: TALOS_API_PORT };
   return enter(request.connector.secure(target, request.credentials, { via }), signal);
 }
 
-async function enter(session: TalosNodeSession, signal: AbortSignal): Promise<Meeting> {
+async function enter(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
   try {
-    return await introduce(session, signal);
+    return await identifyMachine(session, signal);
   } catch (reason) {
     session.close();
     signal.throwIfAborted();
-    return { kind: 'closed', reached: whyShut(session.target.host, reason) };
+    return { kind: 'closed', reached: classifyConnectFailure(session.target.host, reason) };
   }
 }
 
-async function introduce(session: TalosNodeSession, signal: AbortSignal): Promise<Meeting> {
+async function identifyMachine(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
   const options = { signal, timeoutMs: FIRST_ANSWER_MS };
   // One call finds out whether the machine answers; the others are made only then.
   const status = await readOne(session, machineStatusKind, undefined, options);
@@ -91,7 +95,7 @@ async function introduce(session: TalosNodeSession, signal: AbortSignal): Promis
   };
 }
 
-function whyShut(address: string, reason: unknown): Unreached {
+function classifyConnectFailure(address: string, reason: unknown): Unreached {
   // One side rejects the other's certificate, so the machine has another cluster's config.
   if (isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused'))
     return { kind: 'foreign', address, why: messageOf(reason) };
@@ -104,7 +108,7 @@ function whyShut(address: string, reason: unknown): Unreached {
     kind: 'unreachable',
     tried: [address],
     code,
-    why: shortly(reason),
+    why: shortErrorText(reason),
     ...(hint === undefined ? {} : { hint }),
   };
 }
@@ -121,7 +125,7 @@ function routeHint(reason: unknown): string | undefined {
 export const CLOCKS_APART = "its clock and this computer's are apart";
 
 /** Maps errors that are normal during a reboot to fixed texts, so that a wait message does not change with every poll. */
-export function shortly(reason: unknown): string {
+export function shortErrorText(reason: unknown): string {
   if (isTalosError(reason, 'deadline')) return 'no answer';
   if (isTalosError(reason, 'unreachable')) return 'not reachable';
   // apid answers, and machined behind it does not.

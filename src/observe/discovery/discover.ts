@@ -5,7 +5,7 @@ import { readDisks } from '../facts/disks.ts';
 import { readFittingHardware } from '../facts/hardware.ts';
 import { compareIdentity, readLinks } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
-import { meet } from './connect.ts';
+import { connectToMachine } from './connect.ts';
 import type { MachineIdentity, ObservedDisk, ObservedLink } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import { readOwnAddresses } from './list-machines.ts';
@@ -54,7 +54,7 @@ export async function discover(request: DiscoverRequest, signal: AbortSignal): P
 
 async function examine(request: DiscoverRequest, address: string, signal: AbortSignal): Promise<DiscoveredMachine> {
   const { connector, credentials, cluster } = request;
-  const meeting = await meet({ connector, credentials, name: address, address }, signal);
+  const meeting = await connectToMachine({ connector, credentials, name: address, address }, signal);
   if (meeting.kind === 'closed')
     return { kind: meeting.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: meeting.reached.why };
   const { session, mode, identity } = meeting;

@@ -1,15 +1,15 @@
 /** Searches the subnet for the spec's machines, one search at a time, with pauses in between. */
 import { type Cluster } from '../../spec/model.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
-import { takeCensus } from './list-machines.ts';
-import type { Meeting } from './connect.ts';
+import { scanForMachines } from './list-machines.ts';
+import type { ConnectResult } from './connect.ts';
 import type { MachineIdentity } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import type { Effort } from './node-sessions.ts';
 import { nearRanges } from './subnet-scan.ts';
 
 /** A machine that was found, and its address. */
-export interface Sighting {
+export interface MachineAtAddress {
   readonly address: string;
   readonly identity: MachineIdentity;
   /** True if the machine is configured with this cluster's certificates. */
@@ -22,19 +22,19 @@ export interface SearchParts {
   readonly probe: PortProbe;
   /** Extra addresses outside the subnet. */
   readonly hints?: readonly string[];
-  readonly meet: (address: string, signal: AbortSignal) => Promise<Meeting>;
+  readonly meet: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
   /** Addresses of configured machines that are already connected, which the search skips. */
   readonly reached: () => readonly string[];
   /** Takes over the sessions of all found machines, configured ones first. */
-  readonly adopt: (meetings: readonly Meeting[]) => void;
+  readonly adopt: (meetings: readonly ConnectResult[]) => void;
 }
 
 const PAUSE_MS = 500;
 /** The pause after a search, as a multiple of its duration. A slow search also burdens the network. */
 const REST_FACTOR = 4;
 
-interface Census {
-  readonly result: Promise<readonly Sighting[]>;
+interface SearchRound {
+  readonly result: Promise<readonly MachineAtAddress[]>;
   /** When the next search may start; Infinity while this one runs. */
   nextAt: number;
 }
@@ -42,8 +42,8 @@ interface Census {
 export class Search {
   readonly #parts: SearchParts;
   readonly #ranges: readonly string[];
-  #census: Census | undefined;
-  #known: readonly Sighting[] = [];
+  #census: SearchRound | undefined;
+  #known: readonly MachineAtAddress[] = [];
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
@@ -51,12 +51,12 @@ export class Search {
   }
 
   /** The machines that the last search found. */
-  known(): readonly Sighting[] {
+  known(): readonly MachineAtAddress[] {
     return this.#known;
   }
 
   /** Starts a new search if it is time for one; `thorough` waits for its end. */
-  async look(effort: Effort, signal: AbortSignal): Promise<readonly Sighting[]> {
+  async look(effort: Effort, signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
     if (!this.#isPossible()) return [];
     if (this.#census === undefined || monotonic(this.#parts.clock) >= this.#census.nextAt) this.#begin(signal);
     return effort === 'thorough' ? (this.#census?.result ?? []) : this.#known;
@@ -81,7 +81,7 @@ export class Search {
   #begin(signal: AbortSignal): void {
     const { clock } = this.#parts;
     const startedAt = monotonic(clock);
-    const census: Census = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
+    const census: SearchRound = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
     this.#census = census;
     census.result.then(
       (sightings) => {
@@ -93,10 +93,10 @@ export class Search {
     );
   }
 
-  async #take(signal: AbortSignal): Promise<readonly Sighting[]> {
+  async #take(signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
     const { probe, meet, reached, hints = [], cluster, adopt } = this.#parts;
     const { vip } = cluster.network;
-    const meetings = await takeCensus(
+    const meetings = await scanForMachines(
       { probe, meet, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
       signal,
     );
@@ -110,6 +110,6 @@ export class Search {
   }
 }
 
-function isSecure(meeting: Meeting): boolean {
+function isSecure(meeting: ConnectResult): boolean {
   return meeting.kind === 'met' && meeting.mode === 'secure';
 }

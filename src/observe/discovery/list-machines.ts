@@ -6,13 +6,13 @@ import { TALOS_API_PORT, type TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { memberKind } from '../../talos-api/resources/members.ts';
 import { nodeAddressKind } from '../../talos-api/resources/network.ts';
-import { FIRST_ANSWER_MS, type Meeting } from './connect.ts';
+import { FIRST_ANSWER_MS, type ConnectResult } from './connect.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import { scanSubnet } from './subnet-scan.ts';
 
-export interface CensusRequest {
+export interface MachineScanRequest {
   readonly probe: PortProbe;
-  readonly meet: (address: string, signal: AbortSignal) => Promise<Meeting>;
+  readonly meet: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
   /** Networks of a size that can be searched. */
   readonly ranges: readonly string[];
   /** Addresses outside the cluster file at which this cluster's machines answered before. */
@@ -22,38 +22,41 @@ export interface CensusRequest {
   readonly vip?: string;
 }
 
-type Met = Meeting & { readonly kind: 'met' };
+type Connected = ConnectResult & { readonly kind: 'met' };
 
 /** The caller closes the returned sessions. */
-export async function takeCensus(request: CensusRequest, signal: AbortSignal): Promise<readonly Meeting[]> {
+export async function scanForMachines(
+  request: MachineScanRequest,
+  signal: AbortSignal,
+): Promise<readonly ConnectResult[]> {
   const { probe, ranges, hints, reached, vip } = request;
   const open: string[] = [];
   for (const range of ranges) open.push(...(await scanSubnet(probe, range, TALOS_API_PORT, signal)));
   const scanned = open.filter((address) => !reached.includes(address));
   const places = [...new Set([...scanned, ...hints])].filter((address) => address !== vip);
   const met = await Promise.all(places.map((address) => request.meet(address, signal)));
-  const leads = met.filter(isMetSecurely).filter(({ address }) => hints.includes(address));
+  const leads = met.filter(isConnectedSecurely).filter(({ address }) => hints.includes(address));
   const told = (await Promise.all(leads.map((lead) => addressesOfMembers(lead, signal)))).flat();
   const further = [...new Set(told)].filter(
     (address) => !places.includes(address) && !reached.includes(address) && address !== vip,
   );
   const others = await Promise.all(further.map((address) => request.meet(address, signal)));
-  return withoutShared([...met, ...others], signal);
+  return withoutVips([...met, ...others], signal);
 }
 
 /** The member addresses that a machine knows through discovery. Empty if discovery is off. */
-async function addressesOfMembers({ session }: Met, signal: AbortSignal): Promise<readonly string[]> {
+async function addressesOfMembers({ session }: Connected, signal: AbortSignal): Promise<readonly string[]> {
   const members = await readAll(session, memberKind, { signal, timeoutMs: FIRST_ANSWER_MS }).catch(() => []);
   signal.throwIfAborted();
   return members.flatMap(({ addresses }) => addresses);
 }
 
 /** For a machine found at several addresses, drops the VIPs, which Talos leaves out of its routed addresses. */
-async function withoutShared(meetings: readonly Meeting[], signal: AbortSignal): Promise<readonly Meeting[]> {
-  const byMachine = new Map<string, readonly Met[]>();
-  for (const meeting of meetings.filter(isMetSecurely))
+async function withoutVips(meetings: readonly ConnectResult[], signal: AbortSignal): Promise<readonly ConnectResult[]> {
+  const byMachine = new Map<string, readonly Connected[]>();
+  for (const meeting of meetings.filter(isConnectedSecurely))
     byMachine.set(machineKey(meeting), [...(byMachine.get(machineKey(meeting)) ?? []), meeting]);
-  const dropped = new Set<Meeting>();
+  const dropped = new Set<ConnectResult>();
   for (const same of byMachine.values()) {
     const [first] = same;
     if (first === undefined || same.length === 1) continue;
@@ -68,11 +71,11 @@ async function withoutShared(meetings: readonly Meeting[], signal: AbortSignal):
   return meetings.filter((meeting) => !dropped.has(meeting));
 }
 
-function isMetSecurely(meeting: Meeting): meeting is Met {
+function isConnectedSecurely(meeting: ConnectResult): meeting is Connected {
   return meeting.kind === 'met' && meeting.mode === 'secure';
 }
 
-function machineKey({ identity }: Met): string {
+function machineKey({ identity }: Connected): string {
   return [...identity.macs, identity.uuid, identity.serial].join(' ');
 }
 

@@ -15,7 +15,13 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind, type MachineStatus } from '../../talos-api/resources/machine-status.ts';
 import { compareIdentity, type IdentityVerdict } from '../facts/identity.ts';
 import { bestOf, closed, type Closed, type NodeConnection, type OpenConnection } from './node-connection.ts';
-import { FIRST_ANSWER_MS, meet, meetThrough, type Meeting, type Unreached } from './connect.ts';
+import {
+  FIRST_ANSWER_MS,
+  connectToMachine,
+  connectViaControlPlane,
+  type ConnectResult,
+  type Unreached,
+} from './connect.ts';
 import type { MachineIdentity, ObservedLink, PortState } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import { Search } from './find-nodes.ts';
@@ -40,11 +46,11 @@ export interface ReachParts {
 export type Effort = 'quick' | 'thorough';
 
 /** A machine that a search found this recently needs no probe. */
-const JUST_MET_MS = 2_500;
+const RECENT_CONTACT_MS = 2_500;
 /** How long to wait before searching for a machine that went away. After a reboot it usually returns at the same address. */
 const LOST_AFTER_MS = 20_000;
 
-interface Kept {
+interface KeptSession {
   readonly mode: 'maintenance' | 'secure';
   readonly address: string;
   /** The control plane that forwards the calls. */
@@ -64,7 +70,7 @@ interface RecentContact {
 export class Reach {
   readonly #parts: ReachParts;
   readonly #search: Search;
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, KeptSession>();
   readonly #lastAddress = new Map<string, string>();
   /** Nodes that had their config when they answered last. */
   readonly #ranConfig = new Set<string>();
@@ -82,7 +88,7 @@ export class Reach {
     this.#parts = parts;
     this.#search = new Search({
       ...parts,
-      meet: (address, signal) => this.#meet(address, address, signal),
+      meet: (address, signal) => this.#connectToMachine(address, address, signal),
       reached: () => [...this.#kept.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
       adopt: (meetings) => this.#adopt(meetings),
     });
@@ -180,13 +186,13 @@ export class Reach {
     if (helper === undefined || address === undefined) return undefined;
     const { connector, credentials } = this.#parts;
     const via = { node: helper.node, host: helper.address, port: TALOS_API_PORT };
-    const meeting = await meetThrough({ connector, credentials, name, address }, via, signal);
+    const meeting = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
     if (meeting.kind === 'closed') return undefined;
     if (this.#judge(node, 'secure', address, meeting.identity).kind === 'other') {
       meeting.session.close();
       return undefined;
     }
-    const kept: Kept = { ...meeting, via: helper.node };
+    const kept: KeptSession = { ...meeting, via: helper.node };
     this.#kept.set(name, kept);
     return this.#open(kept, meeting.status, meeting.links);
   }
@@ -200,7 +206,7 @@ export class Reach {
    * Searches the subnet for machines that have this cluster's certificates but are not in the spec, and reconnects to them. The caller closes
    * the sessions.
    */
-  async strangers(signal: AbortSignal): Promise<readonly Meeting[]> {
+  async strangers(signal: AbortSignal): Promise<readonly ConnectResult[]> {
     const sightings = await this.#search.look('thorough', signal);
     const { nodes } = this.#parts.cluster;
     const own = new Set([...this.#lastAddress.values(), ...nodes.flatMap((node) => wantedIp(node) ?? [])]);
@@ -208,7 +214,7 @@ export class Reach {
       ({ address, identity, isSecure }) =>
         isSecure && !own.has(address) && !nodes.some((node) => compareIdentity(node, identity).kind === 'same'),
     );
-    return Promise.all(others.map(({ address }) => this.#meet(address, address, signal)));
+    return Promise.all(others.map(({ address }) => this.#connectToMachine(address, address, signal)));
   }
 
   /** The session in use to a node that runs its config and is reached directly. */
@@ -278,10 +284,10 @@ export class Reach {
   }
 
   /** Checks a kept session with one cheap call, unless it has just been opened. */
-  async #probe(name: string, kept: Kept, signal: AbortSignal): Promise<NodeConnection | undefined> {
+  async #probe(name: string, kept: KeptSession, signal: AbortSignal): Promise<NodeConnection | undefined> {
     const met = this.#justMet.get(name);
     this.#justMet.delete(name);
-    if (met !== undefined && monotonic(this.#parts.clock) - met.at < JUST_MET_MS)
+    if (met !== undefined && monotonic(this.#parts.clock) - met.at < RECENT_CONTACT_MS)
       return this.#open(kept, met.status, met.links);
     try {
       const options = { signal, timeoutMs: FIRST_ANSWER_MS };
@@ -324,7 +330,7 @@ export class Reach {
    * since a session from before an apply may keep reporting maintenance mode. Nodes with a pinned key are skipped, because the search did not
    * check it.
    */
-  #adopt(meetings: readonly Meeting[]): void {
+  #adopt(meetings: readonly ConnectResult[]): void {
     for (const meeting of meetings) {
       if (meeting.kind === 'closed') continue;
       const node = this.#parts.cluster.nodes.find((spec) => compareIdentity(spec, meeting.identity).kind === 'same');
@@ -352,7 +358,7 @@ export class Reach {
       // An error from when the port was still open is stale.
       if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
     }
-    const meeting = await this.#meet(node.name, address, signal, isPatient);
+    const meeting = await this.#connectToMachine(node.name, address, signal, isPatient);
     if (meeting.kind === 'closed' && meeting.reached.kind === 'unreachable') this.#dark.set(address, meeting);
     else this.#dark.delete(address);
     if (meeting.kind === 'closed') return meeting;
@@ -362,10 +368,10 @@ export class Reach {
     return closed({ kind: 'mistaken', address, why: verdict.why });
   }
 
-  #meet(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<Meeting> {
+  #connectToMachine(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<ConnectResult> {
     const { connector, credentials, fingerprints } = this.#parts;
     const fingerprint = fingerprints?.get(name);
-    return meet(
+    return connectToMachine(
       { connector, credentials, name, address, isPatient, ...(fingerprint === undefined ? {} : { fingerprint }) },
       signal,
     );
@@ -392,7 +398,7 @@ export class Reach {
     };
   }
 
-  #open(kept: Kept, status: MachineStatus | undefined, links?: readonly ObservedLink[]): OpenConnection {
+  #open(kept: KeptSession, status: MachineStatus | undefined, links?: readonly ObservedLink[]): OpenConnection {
     const { address, session, identity, talos } = kept;
     const fingerprint = kept.mode === 'secure' ? undefined : session.peerFingerprint();
     const reached = {

@@ -4,7 +4,7 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 const PATIENT_MS = 12_000;
 
 /** Gives each read of an observation more time. Calls that change the node keep their own deadlines. */
-export function patiently(session: TalosNodeSession): TalosNodeSession {
+export function withLongerTimeouts(session: TalosNodeSession): TalosNodeSession {
   const longer = (options: CallOptions = {}): CallOptions => ({
     ...options,
     timeoutMs: Math.max(options.timeoutMs ?? 0, PATIENT_MS),

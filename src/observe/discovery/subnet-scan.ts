@@ -30,9 +30,9 @@ export function isScannable(subnet: string | undefined): subnet is string {
 }
 
 /** The number of /22 blocks in a /16. */
-const MOST_BLOCKS = 64;
+const MAX_BLOCKS = 64;
 /** Kept small, since every search for a missing machine scans these blocks again. */
-const MOST_NEAR_BLOCKS = 4;
+const MAX_NEAR_BLOCKS = 4;
 
 /** The ranges that a run searches: the whole subnet, or in a large subnet each /22 with a known address. */
 export function nearRanges(cluster: Cluster): readonly string[] {
@@ -41,7 +41,7 @@ export function nearRanges(cluster: Cluster): readonly string[] {
   const blocks = searchRanges(subnet, known);
   return isScannable(subnet)
     ? blocks
-    : blocks.filter((block) => known.some((ip) => isInside(ip, block))).slice(0, MOST_NEAR_BLOCKS);
+    : blocks.filter((block) => known.some((ip) => isInside(ip, block))).slice(0, MAX_NEAR_BLOCKS);
 }
 
 /** The addresses that the file names, those of nodes first: DHCP servers hand out others near them. */
@@ -59,14 +59,14 @@ export function searchRanges(subnet: string | undefined, known: readonly string[
     .filter((ip) => isInside(ip, subnet))
     .map((ip) => Math.floor((numberOf(ipaddr.IPv4.parse(ip)) - first) / MAX_SCANNED_ADDRESSES));
   // Without a known address, any choice of blocks would be a guess.
-  if (inside.length === 0 && count > MOST_BLOCKS) return [];
+  if (inside.length === 0 && count > MAX_BLOCKS) return [];
   const starts = inside.length > 0 ? [...new Set(inside)] : [0];
-  const outwards = Array.from({ length: MOST_BLOCKS }, (_, distance) =>
+  const outwards = Array.from({ length: MAX_BLOCKS }, (_, distance) =>
     starts.flatMap((start) => [start + distance, start - distance]),
   );
   return [...new Set(outwards.flat())]
     .filter((block) => block >= 0 && block < count)
-    .slice(0, MOST_BLOCKS)
+    .slice(0, MAX_BLOCKS)
     .map((block) => `${textOf(first + block * MAX_SCANNED_ADDRESSES)}/22`);
 }
 

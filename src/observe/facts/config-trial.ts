@@ -1,5 +1,5 @@
 /** Detects whether a node runs its config in try mode, and whether it has reverted. */
-import { isTried, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
 import { wantedForm } from './config.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { readLinks } from './identity.ts';
@@ -28,7 +28,7 @@ export const configTrialFact: FactReaders<'configTrial'> = {
     if (mode === 'maintenance') return unread('in maintenance there is no config to fall back to');
     const held = await readHeldConfigs(session, options);
     if (held === undefined) return unread('it has no active config');
-    const isOnTrial = isTried(held);
+    const isOnTrial = isInTryMode(held);
     const isWanted = isOnTrial && triesWanted(held, wantedConfig, await readLinks(session, options));
     return read({ isTried: isOnTrial, isWanted, changes: Number(held.active.version) }, 'MachineConfigs');
   },

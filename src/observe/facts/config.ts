@@ -7,7 +7,7 @@ import { configDifferences, type NamedDocument } from '../../spec/import/differe
 import { isRecord } from '../../spec/patch-facts.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
-  isTried,
+  isInTryMode,
   readHeldConfigs,
   readStoredMachineConfig,
   type HeldConfigs as HeldMachineConfigs,
@@ -19,18 +19,23 @@ import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
   isWithinPath,
-  placesIn,
+  settingIdsIn,
   type ConfigDifference,
   settingDifferences,
   type SettingDifference,
 } from '../machine-config/diff.ts';
-import { changesBoot, isOfManifest, isUnread, withInertMarked } from '../machine-config/inert-differences.ts';
+import {
+  changesBoot,
+  isInlineManifestChange,
+  isIgnoredByTalos,
+  withInertMarked,
+} from '../machine-config/inert-differences.ts';
 import { formerPlacesIn } from '../machine-config/former-places.ts';
 import { leftoversIn } from '../machine-config/extension-leftovers.ts';
-import { nearerForm, wholeForm } from '../machine-config/closest-variant.ts';
+import { closestVariant, fullVariant } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
-import { inWordsOf } from '../machine-config/mixed-words.ts';
+import { inWantedFormat } from '../machine-config/mixed-words.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { withoutSameNetwork, type MachineLink } from '../machine-config/same-network.ts';
 import { markUnknown, unknownSettings } from '../machine-config/unknown-settings.ts';
@@ -81,7 +86,7 @@ async function compareHeld(
 ): Promise<ConfigObservation> {
   const active = held.active.text;
   const { running, nearer } = formsOf(whole, active);
-  const due = nearer.config === whole.released ? undefined : wholeForm(whole);
+  const due = nearer.config === whole.released ? undefined : fullVariant(whole);
   const wanted = due !== undefined && (await isOpen?.()) === true ? due : nearer;
   const { gates = [] } = whole;
   const parts =
@@ -92,9 +97,9 @@ async function compareHeld(
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
   const { config, differences: all } = nearestComparison(running, wanted, await readLinks?.());
-  const differences = isContainer === true ? all.filter((difference) => !isOfDisk(difference)) : all;
+  const differences = isContainer === true ? all.filter((difference) => !isDiskSetting(difference)) : all;
   const stored = async (): Promise<string> =>
-    inWordsOf(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
+    inWantedFormat(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
   const naming =
     differences.length === 0
       ? undefined
@@ -111,7 +116,7 @@ async function compareHeld(
       : await withEtcdEffects(named(differences, naming), { running, wanted: config, addresses });
   return {
     ...digestsOf(wanted, { running, config, digest }),
-    differences: running === active ? found : ofRewritten(found, active, digest),
+    differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
     ...(await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks })),
@@ -119,7 +124,7 @@ async function compareHeld(
   };
 }
 
-function isOfDisk({ document, path }: SettingDifference): boolean {
+function isDiskSetting({ document, path }: SettingDifference): boolean {
   if (document === 'v1alpha1') return isWithinPath(path, 'machine.install');
   return document === 'UnattendedInstallConfig' || /^VolumeConfig\/(STATE|EPHEMERAL)$/.test(document);
 }
@@ -128,7 +133,7 @@ function isOfDisk({ document, path }: SettingDifference): boolean {
  * An older config, rewritten to the 1.14 format, lacks the default documents of new machines. The cluster file does not ask for them, and some
  * change behaviour, such as EPHEMERAL's mount options.
  */
-export function ofRewritten(
+export function annotateRewritten(
   differences: readonly ConfigDifference[],
   active: string,
   digest: Digest,
@@ -153,8 +158,8 @@ async function storedParts(
   { wanted, running, digest, talos, links }: StoredReading,
 ): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored'>> {
   const { active, persistent } = held;
-  if (persistent === undefined || persistent.text === active.text || isTried(held)) return {};
-  const stored = inWordsOf(wanted, persistent.text);
+  if (persistent === undefined || persistent.text === active.text || isInTryMode(held)) return {};
+  const stored = inWantedFormat(wanted, persistent.text);
   const form = wantedForm(stored, wanted, (await links?.()) ?? []);
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
   const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral ?? []);
@@ -171,7 +176,7 @@ async function storedParts(
 
 /** The wanted config in the running config's format. Changes are taken from this form. */
 export function wantedForm(running: string, wanted: WantedConfig, links: readonly MachineLink[]): string {
-  const nearer = nearerForm(running, wanted);
+  const nearer = closestVariant(running, wanted);
   return running === nearer.config ? nearer.config : nearestComparison(running, nearer, links).config;
 }
 
@@ -191,18 +196,18 @@ function named(differences: readonly SettingDifference[], naming: Naming): reado
   const last = lastNamed.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
   // Talos creates the objects of a new manifest by itself; only those of a changed one need an update.
-  const manifests = differences.filter(isOfManifest);
+  const manifests = differences.filter(isInlineManifestChange);
   const areNew = manifests.every(({ change, path }) => change === 'added' && /^$|Manifests(\[\d+\])?$/.test(path));
   const effectFor = (difference: Omit<SettingDifference, 'place'>): ChangeEffect => {
     if (changesBoot(difference)) return { kind: 'reset' };
-    return areNew && isOfManifest(difference) ? { kind: 'live' } : effectOf(difference, talos);
+    return areNew && isInlineManifestChange(difference) ? { kind: 'live' } : effectOf(difference, talos);
   };
   const isBehind = compareVersions(talos, wantedTalos) < 0;
   const unknown = configs.flatMap((config) => unknownSettings(config, isBehind ? wantedTalos : talos));
   const all = differences
     .map(({ place, ...difference }) => ({
       ...difference,
-      ...(isUnread(difference, talos) ? { isInert: true as const } : {}),
+      ...(isIgnoredByTalos(difference, talos) ? { isInert: true as const } : {}),
       ...(difference.change !== 'removed' && isDefault?.(place) === true ? { isDefault: true as const } : {}),
       effect: effectFor(difference),
       place: digest(place),
@@ -227,8 +232,8 @@ const lastForms = new WeakMap<WantedConfig, Forms & { readonly of: string }>();
 function formsOf(whole: WantedConfig, active: string): Forms {
   const last = lastForms.get(whole);
   if (last?.of === active) return last;
-  const running = inWordsOf(whole, active);
-  const forms = { running, nearer: nearerForm(running, whole), of: active };
+  const running = inWantedFormat(whole, active);
+  const forms = { running, nearer: closestVariant(running, whole), of: active };
   lastForms.set(whole, forms);
   return forms;
 }
@@ -289,8 +294,9 @@ function compareForms(
   let nearest = compare(config);
   if (weightOf(nearest) === 0) return nearest;
   // Pick the format that shares the most setting paths with the node. Edits do not skew this: they are in neither format, or not on the node.
-  const places = new Set(placesIn(running));
-  const shared = ({ config: form }: Comparison): number => placesIn(form).filter((place) => places.has(place)).length;
+  const places = new Set(settingIdsIn(running));
+  const shared = ({ config: form }: Comparison): number =>
+    settingIdsIn(form).filter((place) => places.has(place)).length;
   for (const form of older?.(running) ?? []) {
     const other = compare(form);
     if (weightOf(other) === 0) return other;

@@ -11,7 +11,7 @@ import {
 } from '../../talos-api/resources/disks.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
-import { filled } from './filled.ts';
+import { nonEmptyField } from './filled.ts';
 import { largestFree } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
 
@@ -37,7 +37,7 @@ export async function readSystemDisk(session: TalosNodeSession, options: CallOpt
   if (system === undefined || system.devPath === '') return null;
   const { devPath, diskId } = system;
   const disk = await readOne(session, diskKind, diskId || devPath.slice('/dev/'.length), options);
-  return { devPath, ...filled('serial', disk?.serial) };
+  return { devPath, ...nonEmptyField('serial', disk?.serial) };
 }
 
 /** Labels of the partitions of all disks. */
@@ -73,13 +73,13 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
     sizeBytes,
     readonly: disk.isReadonly,
     cdrom: disk.isCdrom,
-    ...filled('model', disk.model),
-    ...filled('serial', disk.serial),
-    ...filled('wwid', disk.wwid),
-    ...filled('uuid', disk.uuid),
-    ...filled('modalias', disk.modalias),
-    ...filled('busPath', disk.busPath),
-    ...filled('transport', disk.transport),
+    ...nonEmptyField('model', disk.model),
+    ...nonEmptyField('serial', disk.serial),
+    ...nonEmptyField('wwid', disk.wwid),
+    ...nonEmptyField('uuid', disk.uuid),
+    ...nonEmptyField('modalias', disk.modalias),
+    ...nonEmptyField('busPath', disk.busPath),
+    ...nonEmptyField('transport', disk.transport),
     rotational: disk.isRotational,
     ...(symlinks.length === 0 ? {} : { symlinks }),
     ...(foreign.length === 0 ? {} : { foreign: foreign.map(({ text }) => text) }),
@@ -96,11 +96,11 @@ function rowOf(volume: DiscoveredVolume): ContentRow {
   return {
     devPath: volume.devPath || `/dev/${volume.name}`,
     kind: volume.type === 'partition' ? 'partition' : 'disk',
-    ...filled('parentDevPath', volume.parentDevPath),
-    ...filled('name', volume.content),
-    ...filled('label', volume.label),
-    ...filled('partitionLabel', volume.partitionLabel),
-    ...filled('partitionType', volume.partitionType),
+    ...nonEmptyField('parentDevPath', volume.parentDevPath),
+    ...nonEmptyField('name', volume.content),
+    ...nonEmptyField('label', volume.label),
+    ...nonEmptyField('partitionLabel', volume.partitionLabel),
+    ...nonEmptyField('partitionType', volume.partitionType),
     ...(volume.sizeBytes === 0 ? {} : { sizeBytes: volume.sizeBytes }),
   };
 }

@@ -12,7 +12,7 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 /** etcd's default for `quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 /** Above this share of the quota, the first writes would raise the alarm again. */
-const FULLEST = 0.9;
+const MAX_QUOTA_SHARE = 0.9;
 
 export const etcdRoomFact: FactReaders<'hasEtcdRoom'> = {
   async hasEtcdRoom({ session, mode, options, node }) {
@@ -25,7 +25,7 @@ export const etcdRoomFact: FactReaders<'hasEtcdRoom'> = {
 };
 
 export function hasRoom(bytes: number, quotaBytes: number): boolean {
-  return bytes < FULLEST * quotaBytes;
+  return bytes < MAX_QUOTA_SHARE * quotaBytes;
 }
 
 /** Reads the quota from the node's config, since etcd does not report it. */

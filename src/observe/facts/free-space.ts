@@ -13,7 +13,7 @@ const EDGE_BYTES = 2 ** 20;
 /** The free bytes directly after a partition. Undefined if the node reports no partition offsets (before Talos 1.12). */
 export function freeBehind(location: string, table: PartitionTable): number | undefined {
   const own = table.partitions.find(({ devPath }) => devPath === location);
-  const pieces = own === undefined || own.parentDevPath === '' ? undefined : piecesOf(own.parentDevPath, table);
+  const pieces = own === undefined || own.parentDevPath === '' ? undefined : freeGaps(own.parentDevPath, table);
   if (own?.offsetBytes === undefined || pieces === undefined) return undefined;
   const end = own.offsetBytes + own.sizeBytes;
   return pieces.find(({ from }) => from === end)?.bytes ?? 0;
@@ -21,25 +21,25 @@ export function freeBehind(location: string, table: PartitionTable): number | un
 
 /** The largest gap on a disk, treating the partition `without` as deleted. Undefined if the node reports no partition offsets. */
 export function largestFree(disk: string, table: PartitionTable, without?: string): number | undefined {
-  const pieces = piecesOf(disk, table, without);
+  const pieces = freeGaps(disk, table, without);
   return pieces === undefined ? undefined : Math.max(0, ...pieces.map(({ bytes }) => bytes));
 }
 
-interface Piece {
+interface Gap {
   readonly from: number;
   readonly bytes: number;
 }
 
-function piecesOf(
+function freeGaps(
   disk: string,
   { partitions, diskSizes }: PartitionTable,
   without?: string,
-): readonly Piece[] | undefined {
+): readonly Gap[] | undefined {
   const size = diskSizes.get(disk);
   const taken = partitions.filter(({ parentDevPath }) => parentDevPath === disk);
   // Talos sometimes reports the offset 0, where no partition can begin.
   if (!size || taken.some(({ offsetBytes }) => !offsetBytes)) return undefined;
-  const pieces: Piece[] = [];
+  const pieces: Gap[] = [];
   let at = EDGE_BYTES;
   for (const { offsetBytes: from = 0, sizeBytes } of taken
     .filter(({ devPath }) => devPath !== without)

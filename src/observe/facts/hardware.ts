@@ -4,7 +4,7 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { pciDeviceKind, processorKind } from '../../talos-api/resources/hardware.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { systemInformationKind } from '../../talos-api/resources/machine.ts';
-import { filled } from './filled.ts';
+import { nonEmptyField } from './filled.ts';
 
 export async function readFittingHardware(session: TalosNodeSession, options: CallOptions): Promise<readonly string[]> {
   const [pci, [processor], system] = await Promise.all([
@@ -14,7 +14,7 @@ export async function readFittingHardware(session: TalosNodeSession, options: Ca
   ]);
   return suggestHardware({
     pci,
-    ...filled('cpuManufacturer', processor?.manufacturer),
-    ...filled('machineManufacturer', system?.manufacturer),
+    ...nonEmptyField('cpuManufacturer', processor?.manufacturer),
+    ...nonEmptyField('machineManufacturer', system?.manufacturer),
   }).map(({ name }) => name);
 }

@@ -7,7 +7,7 @@ import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { linkKind } from '../../talos-api/resources/links.ts';
 import { systemInformationKind } from '../../talos-api/resources/machine.ts';
 import { hostnameKind, nodeAddressKind } from '../../talos-api/resources/network.ts';
-import { filled } from './filled.ts';
+import { nonEmptyField } from './filled.ts';
 import type { MachineSpec } from './machine-spec.ts';
 
 export async function readLinks(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedLink[]> {
@@ -21,7 +21,7 @@ export async function readLinks(session: TalosNodeSession, options: CallOptions)
       physical: link.kind === '',
       up: link.operationalState === 'up',
       ...(link.altNames.length > 0 && { altNames: link.altNames }),
-      ...filled('permanentMac', link.permanentAddress === link.hardwareAddress ? '' : link.permanentAddress),
+      ...nonEmptyField('permanentMac', link.permanentAddress === link.hardwareAddress ? '' : link.permanentAddress),
     }));
 }
 
@@ -33,9 +33,9 @@ export async function readSystem(session: TalosNodeSession, options: CallOptions
     readOne(session, hostnameKind, undefined, options),
   ]);
   return {
-    ...filled('hostname', hostname?.hostname),
-    ...filled('uuid', system?.uuid),
-    ...filled('serial', system?.serialNumber),
+    ...nonEmptyField('hostname', hostname?.hostname),
+    ...nonEmptyField('uuid', system?.uuid),
+    ...nonEmptyField('serial', system?.serialNumber),
   };
 }
 

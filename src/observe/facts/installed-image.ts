@@ -1,6 +1,6 @@
 /** Detects an image that an installer has written during this boot. Only machined's log shows it. */
 import { isContainer } from '../../catalog/platforms.ts';
-import { diskNewsIn } from '../../talos/installer-log.ts';
+import { parseInstallerEvent } from '../../talos/installer-log.ts';
 import type { FactReaders, FactSource } from './fact-reader.ts';
 import { readExtensions, readTalosVersion } from './machine.ts';
 import { read, unread } from './observation.ts';
@@ -34,7 +34,7 @@ export async function readLastInstaller({
   let last: LastInstaller | undefined;
   let earlier: LastInstaller | undefined;
   for await (const line of session.logs({ id: 'machined' }, options)) {
-    const news = diskNewsIn(line);
+    const news = parseInstallerEvent(line);
     if (news?.kind === 'writing') [earlier, last] = [last, { image: news.installer, isWritten: false }];
     else if (news?.kind === 'not-started') last = earlier;
     else if (news?.kind === 'written') last &&= { ...last, isWritten: true };

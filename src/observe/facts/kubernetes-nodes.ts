@@ -17,7 +17,7 @@ export function isNotReady(name: string, observation: Observation): boolean {
 }
 
 /** True if both Nodes belong to the same machine and installation, which means that it was renamed. */
-export function areOfOneMachine(one: KubernetesNodeObservation, other: KubernetesNodeObservation): boolean {
+export function belongToSameMachine(one: KubernetesNodeObservation, other: KubernetesNodeObservation): boolean {
   const { machineId, systemUuid } = one;
   if (machineId === undefined || systemUuid === undefined) return false;
   return machineId === other.machineId && systemUuid === other.systemUuid;
@@ -26,7 +26,7 @@ export function areOfOneMachine(one: KubernetesNodeObservation, other: Kubernete
 /** True if an unfinished rename has left a machine with two Nodes. */
 export function hasSecondNode({ kubernetes }: Observation): boolean {
   const nodes = valueOf(kubernetes)?.nodes ?? [];
-  return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && areOfOneMachine(one, other)));
+  return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && belongToSameMachine(one, other)));
 }
 
 /** Counts unschedulable nodes too, since storage keeps replicas there. A single node has no other replicas to wait for. */
@@ -56,7 +56,7 @@ export function deadUnnamedNodes(cluster: Fleet, { kubernetes, nodes: seen }: Ob
         !node.waitsForCni &&
         !cluster.nodes.some((spec) => spec.name === node.name || node.internalIps.includes(wantedIp(spec) ?? '')) &&
         !seen.some(({ facts }) => valueOf(facts.kubernetesNode)?.name === node.name) &&
-        !all.some((other) => other !== node && areOfOneMachine(node, other)),
+        !all.some((other) => other !== node && belongToSameMachine(node, other)),
     )
     .map(({ name }) => name);
 }

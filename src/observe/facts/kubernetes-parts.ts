@@ -11,7 +11,7 @@ import { read, unread } from './observation.ts';
 export const STATIC_PARTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export type PartName = (typeof STATIC_PARTS)[number] | 'kubelet' | 'kube-proxy';
 
-export interface KubernetesPart {
+export interface KubernetesComponentState {
   readonly name: PartName;
   readonly wantedImage: string;
   /** Set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
@@ -45,7 +45,10 @@ const COMPONENTS = {
   'kube-scheduler': 'scheduler',
 } as const;
 
-async function staticParts(session: TalosNodeSession, options: CallOptions): Promise<readonly KubernetesPart[]> {
+async function staticParts(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly KubernetesComponentState[]> {
   const pods = await session.listResources(STATIC_PODS, options);
   const parts = STATIC_PARTS.flatMap((name) => {
     const pod = pods.find(({ metadata }) => metadata.id === name);
@@ -69,7 +72,10 @@ async function staticParts(session: TalosNodeSession, options: CallOptions): Pro
   });
 }
 
-async function kubeletPart(session: TalosNodeSession, options: CallOptions): Promise<readonly KubernetesPart[]> {
+async function kubeletPart(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly KubernetesComponentState[]> {
   const spec = fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec);
   const wantedImage = textField(spec, 'image');
   if (wantedImage === undefined) return [];
@@ -85,7 +91,10 @@ const MANIFESTS_CONFIG = {
   id: 'manifests',
 } as const;
 
-async function proxyPart(session: TalosNodeSession, options: CallOptions): Promise<readonly KubernetesPart[]> {
+async function proxyPart(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly KubernetesComponentState[]> {
   const spec = fieldsOf((await session.getResource(MANIFESTS_CONFIG, options))?.spec);
   const wantedImage = textField(spec, 'proxyImage');
   return spec['proxyEnabled'] !== true || wantedImage === undefined ? [] : [{ name: 'kube-proxy', wantedImage }];

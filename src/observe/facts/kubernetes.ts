@@ -143,9 +143,9 @@ export function kubernetesNodeOf(
     ip === undefined ? undefined : nodes.find(({ internalIps }) => internalIps.includes(ip));
   const named = nodes.find(({ name }) => name === spec.name);
   const current =
-    bootId === undefined || reachedAt === undefined || isOfBoot(named, bootId)
+    bootId === undefined || reachedAt === undefined || hasReportedInBoot(named, bootId)
       ? undefined
-      : nodes.find((node) => isOfBoot(node, bootId) && node.internalIps.includes(reachedAt));
+      : nodes.find((node) => hasReportedInBoot(node, bootId) && node.internalIps.includes(reachedAt));
   if (current !== undefined) return read(current, observed.source);
   const there = at(reachedAt);
   const isNamed = there?.ready !== true || named?.internalIps.includes(reachedAt ?? '') === true;
@@ -155,7 +155,7 @@ export function kubernetesNodeOf(
 }
 
 /** Whether the Node's kubelet has reported from this boot. For a container, the kubelet knows only the kernel's part of the boot id. */
-export function isOfBoot(node: KubernetesNodeObservation | undefined, bootId: string): boolean {
+export function hasReportedInBoot(node: KubernetesNodeObservation | undefined, bootId: string): boolean {
   return node?.bootId === bootId.split('@')[0];
 }
 

@@ -27,7 +27,7 @@ export async function readTalosVersion(session: TalosNodeSession, options: CallO
 }
 
 /** Facts that were read when the machine was contacted. */
-export interface MetMachine {
+export interface ContactedMachine {
   readonly status: MachineStatus | undefined;
   readonly talos: string | undefined;
 }
@@ -35,7 +35,7 @@ export interface MetMachine {
 /** Undefined while the node has not published its status yet. */
 export async function readStage(
   session: TalosNodeSession,
-  { status, talos }: MetMachine,
+  { status, talos }: ContactedMachine,
   options: CallOptions,
 ): Promise<MachineStage | undefined> {
   if (status === undefined) return undefined;

@@ -18,7 +18,8 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
     const seen = nodeIn(observation, name);
     return seen && valueOf(seen.facts.config)?.differences;
   };
-  if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isOfEndpoint))) return undefined;
+  if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isEndpointChange)))
+    return undefined;
   const planes = controlPlanes(cluster);
   if (host === cluster.network.vip) {
     // kube-vip gets the VIP in the round in which the last control plane excludes it from its own addresses.
@@ -32,28 +33,28 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   if (seen === undefined || addressesOf(seen)?.includes(host) === true) return undefined;
   return {
     why: `it follows when ${seen.node} has the address ${host}, the new endpoint`,
-    holds: (difference) => leadsToEndpoint(difference) || (isOfVip(difference) && difference.change === 'removed'),
+    holds: (difference) => leadsToEndpoint(difference) || (isVipChange(difference) && difference.change === 'removed'),
   };
 }
 
-export function isOfEndpoint({ document, path }: ConfigDifference): boolean {
+export function isEndpointChange({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? path === 'cluster.controlPlane.endpoint'
     : document === 'KubeClusterConfig' && path === 'endpoint';
 }
 
 /** Until Talos 1.13 the endpoint is also the issuer of the tokens of service accounts (k8s/control_plane_static_pod.go). */
-export function isOfIssuer(difference: ConfigDifference): boolean {
+export function isIssuerChange(difference: ConfigDifference): boolean {
   const { document, path } = difference;
   return document === 'v1alpha1'
-    ? isOfEndpoint(difference)
+    ? isEndpointChange(difference)
     : document === 'KubeServiceAccountConfig' && path === 'issuer.issuerURL';
 }
 
 function leadsToEndpoint(difference: ConfigDifference): boolean {
   const { path, change } = difference;
   const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
-  return dropsName || isOfEndpoint(difference) || isOfIssuer(difference);
+  return dropsName || isEndpointChange(difference) || isIssuerChange(difference);
 }
 
 function excludes(vip: string, { path, to = '' }: ConfigDifference): boolean {
@@ -61,10 +62,10 @@ function excludes(vip: string, { path, to = '' }: ConfigDifference): boolean {
 }
 
 function bringsVip(difference: ConfigDifference): boolean {
-  return isOfVip(difference) && difference.change !== 'removed';
+  return isVipChange(difference) && difference.change !== 'removed';
 }
 
 /** The VIP is an interface field up to Talos 1.11, and a document afterwards. */
-function isOfVip({ document, path }: ConfigDifference): boolean {
+function isVipChange({ document, path }: ConfigDifference): boolean {
   return document.startsWith('Layer2VIPConfig/') ? path === '' : /\.vip(\.ip)?$/.test(path);
 }

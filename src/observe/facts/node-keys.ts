@@ -87,7 +87,7 @@ function registeredTaints(config: string): Keys {
 }
 
 /** A worker's taints that differ from the cluster file. Its kubelet sets them once, at registration, and may not change them. */
-function taintsNotBrought({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
+function unappliedTaints({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
   const present = presentKeys(node, 'taints');
   const own = keysIn(node.annotations[OWN_TAINTS]);
   const wanted = taintsOf({ taints });
@@ -135,7 +135,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
   return KINDS.flatMap((kind) => {
     const present = presentKeys(node, kind);
     if (kind === 'taints' && spec.role === 'worker') {
-      const own = taintsNotBrought(spec, wanted.registered ?? {}, node);
+      const own = unappliedTaints(spec, wanted.registered ?? {}, node);
       const isOwn = (key: string): boolean => key in spec.taints || own.some((drift) => drift.key === key);
       return [...own, ...compareKeys(kind, present).filter(({ key }) => !isOwn(key))];
     }
@@ -166,7 +166,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
         !owned.has(key) &&
         !(key in spec[kind]) &&
         isByHand(writerOf(key)) &&
-        mayStandInConfig(spec, kind, key),
+        isConfigurableKey(spec, kind, key),
     );
     return [...differing, ...strange.map((key) => drift('by-hand', key))];
   }
@@ -178,7 +178,7 @@ function isByHand(writer: FieldWriter | undefined): boolean {
 }
 
 /** Whether the key could be set in the config. Excludes labels forbidden to a worker, condition taints, and kubectl's annotations. */
-function mayStandInConfig({ role }: NodeSpec, kind: KeyKind, key: string): boolean {
+function isConfigurableKey({ role }: NodeSpec, kind: KeyKind, key: string): boolean {
   if (kind === 'annotations') return !key.startsWith('kubectl.kubernetes.io/');
   if (kind === 'taints') return !key.startsWith('node.kubernetes.io/');
   return role === 'controlplane' || !isRefusedToKubelets(key);

@@ -1,6 +1,6 @@
 /** Finds running nodes whose address will change, or has changed while their pods still use the old one. */
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { nodesInTurn } from './node-turns.ts';
+import { nodesInRolloutOrder } from './node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
 
 export interface NodeMove {
@@ -15,7 +15,7 @@ export interface NodeMove {
 
 /** Returns the moves in rollout order. */
 export function movesOf(cluster: Cluster, observation: Observation): readonly NodeMove[] {
-  return nodesInTurn(cluster, observation).flatMap((node): readonly NodeMove[] => {
+  return nodesInRolloutOrder(cluster, observation).flatMap((node): readonly NodeMove[] => {
     const observed = nodeIn(observation, node.name);
     const to = wantedIp(node);
     const addresses = observed === undefined ? undefined : addressesOf(observed);

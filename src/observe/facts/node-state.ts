@@ -28,7 +28,7 @@ export function hasLeftEtcd(observed: NodeObservation): boolean {
 const PROMOTION_ENDS_MS = 11 * 60_000;
 
 /** A learner that will never become a voter. */
-export function isLeftLearner(etcd: EtcdObservation, now: number): boolean {
+export function isAbandonedLearner(etcd: EtcdObservation, now: number): boolean {
   return etcd.kind === 'member' && etcd.self.learner && now - (etcd.learnerSince ?? now) >= PROMOTION_ENDS_MS;
 }
 
@@ -66,7 +66,7 @@ export function earlierCluster(observed: NodeObservation): number | undefined {
   return isOlder ? kubelet.joinedAt : undefined;
 }
 
-export function holdsOnText(node: NodeObservation): string {
+export function earlierClusterText(node: NodeObservation): string {
   const since = valueOf(node.facts.kubelet)?.joinedAt ?? undefined;
   const when = since === undefined ? '' : `, which it joined on ${new Date(since).toISOString().slice(0, 10)}`;
   return `its kubelet still belongs to the earlier cluster${when}`;

@@ -8,7 +8,7 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from './obser
  * The canary comes first, then each wave: its control planes with the VIP holder last, then its workers, otherwise in file order. Failing
  * workers precede healthy ones, which would wait for them anyway, and the change may be their fix.
  */
-export function nodesInTurn(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
+export function nodesInRolloutOrder(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   const owner = vipOwner(cluster, observation);
   const placeOf = ({ name, role }: NodeSpec): number => {
     if (name === cluster.limits.canary) return 0;

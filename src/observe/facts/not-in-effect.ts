@@ -13,7 +13,7 @@ import type { FactReaders } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { startOf } from './service-start.ts';
 
-export interface LatePart {
+export interface LaggingComponent {
   /** A service or static pod, `sysctl NAME`, or a field that a document overrides: `machine.sysctls.NAME`. */
   readonly part: string;
   readonly why: string;
@@ -54,7 +54,7 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   },
 };
 
-async function kernelParameters(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
+async function kernelParameters(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
   const config = await configText(session, options);
   const wanted = parametersIn(config);
   if (wanted.size === 0) return [];
@@ -70,7 +70,7 @@ async function kernelParameters(session: TalosNodeSession, options: CallOptions)
 }
 
 /** Talos accepts both the field and the document, and the document wins. */
-function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LatePart[] {
+function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LaggingComponent[] {
   const machine = fieldsOf(
     (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],
   );
@@ -114,7 +114,7 @@ const EXTENSION_CONFIGS = {
 } as const;
 
 /** If one kubelet setting is unknown, Talos applies none of them, and the kubelet keeps its old config. */
-async function kubeletSettings(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
+async function kubeletSettings(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
   const spec = fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec);
   const args = listField(spec, 'args').map(String);
   const missing = (configValues(await configText(session, options)) ?? []).map(fieldsOf).flatMap((document) => {
@@ -143,7 +143,7 @@ async function restarted(
   session: TalosNodeSession,
   services: readonly ServiceInfo[],
   options: CallOptions,
-): Promise<readonly LatePart[]> {
+): Promise<readonly LaggingComponent[]> {
   const [kubelet, extensions] = await Promise.all([
     session.getResource(KUBELET_SPEC, options),
     services.some(({ id }) => id.startsWith('ext-')) ? session.listResources(EXTENSION_CONFIGS, options) : [],
@@ -172,7 +172,7 @@ const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler
 /** Kubernetes reports a pod's start time in whole seconds. */
 const SECOND_MS = 1_000;
 
-async function staticPods(session: TalosNodeSession, options: CallOptions): Promise<readonly LatePart[]> {
+async function staticPods(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
   const wanted = (await session.listResources(STATIC_PODS, options)).filter(({ metadata }) =>
     COMPONENTS.includes(metadata.id),
   );
@@ -194,7 +194,7 @@ function statusOf(statuses: readonly StaticPodStatus[], pod: string): StaticPodS
 }
 
 /** The node's components that do not run its current config, plus its API server if `/readyz` fails. */
-export function lateParts({ facts }: NodeObservation): readonly LatePart[] {
+export function laggingComponents({ facts }: NodeObservation): readonly LaggingComponent[] {
   const late = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);
   if (server === undefined || server.isReady || late.some(({ part }) => part === 'kube-apiserver')) return late;

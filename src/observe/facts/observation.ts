@@ -3,21 +3,21 @@
  * with the reason. Nothing is assumed.
  */
 import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
-import type { BalancerLook } from '../../kubernetes/balancer-look.ts';
+import type { BalancerReport } from '../../kubernetes/balancer-look.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';
 import type { FormerPlace } from '../../kubernetes/moved-node.ts';
-import type { ManifestLook, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
+import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { NodeDrift } from './node-keys.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
-import type { MachineLook } from '../../providers/proxmox/machines.ts';
+import type { VmObservation } from '../../providers/proxmox/machines.ts';
 import type { RebuildScope } from '../machine-config/rebuild-mark.ts';
 import type { ConfigTrial } from './config-trial.ts';
-import type { KubernetesPart } from './kubernetes-parts.ts';
-import type { LatePart } from './not-in-effect.ts';
+import type { KubernetesComponentState } from './kubernetes-parts.ts';
+import type { LaggingComponent } from './not-in-effect.ts';
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { PowerReport } from '../../providers/power/port.ts';
 import type { Stage } from '../machine-config/secret-stages.ts';
@@ -45,7 +45,7 @@ export interface Observation {
   /** The CNI declared in the GitOps repository, or null. Read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
   /** Objects of Talos' own manifests; only while Kubernetes is not at the version of the file. */
-  readonly manifests?: Fact<readonly ManifestLook[]>;
+  readonly manifests?: Fact<readonly ManifestStatus[]>;
   /** Objects of Talos' built-in manifests that the cluster lacks, if any. Read only in a full observation. */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
   /** The configs have kube-proxy switched off, and the DaemonSet that Talos created is still there. */
@@ -63,7 +63,7 @@ export interface Observation {
   /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
   /** Present only if the cluster file names an API load balancer that answers. */
-  readonly balancer?: BalancerLook;
+  readonly balancer?: BalancerReport;
   /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
 }
@@ -97,7 +97,7 @@ export type Reached =
       /** Advice for a machine that answers but accepts no session. */
       readonly hint?: string;
       /** The Talos port's state at each address tried. Set only by a thorough observation. */
-      readonly ports?: readonly PortLook[];
+      readonly ports?: readonly PortProbeResult[];
       /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
@@ -156,7 +156,7 @@ export interface FactValues {
   /** Read only if Kubernetes has no Node for the machine, to find out why. */
   readonly kubelet: KubeletObservation;
   /** Facts from the hypervisor; null if Ichor does not manage a VM for the node. */
-  readonly virtualMachine: MachineLook | null;
+  readonly virtualMachine: VmObservation | null;
   /** The report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
   readonly power: PowerReport;
   /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
@@ -177,7 +177,7 @@ export interface FactValues {
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
   };
   readonly configTrial: ConfigTrial;
-  readonly notInEffect: readonly LatePart[];
+  readonly notInEffect: readonly LaggingComponent[];
   /** Settings from the cluster file that are in the active config, but not in effect. */
   readonly ineffective: readonly IneffectiveSetting[];
   /** Properties that only an install changes: the architecture, the platform, and a hash of each META entry. */
@@ -197,7 +197,7 @@ export interface FactValues {
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
   /** Whether the node's etcd database is well below its quota. Read only during an alarm. */
   readonly hasEtcdRoom: boolean;
-  readonly kubernetesParts: readonly KubernetesPart[];
+  readonly kubernetesParts: readonly KubernetesComponentState[];
   readonly bundleMatch: BundleMatch;
   /** Read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
   readonly rotation: {
@@ -495,7 +495,7 @@ export function nodeIn(observation: Observation, name: string): NodeObservation 
  */
 export type PortState = 'open' | 'refused' | 'filtered' | 'no-host' | 'no-route' | 'barred';
 
-export interface PortLook {
+export interface PortProbeResult {
   readonly address: string;
   readonly port: number;
   readonly state: PortState;

@@ -1,9 +1,9 @@
 /** Explains the state of a port for a person: filtered, refused and no route have different causes and cures. */
-import type { Barrier, PortLook, PortState } from './observation.ts';
+import type { Barrier, PortProbeResult, PortState } from './observation.ts';
 
 /** A clause without a full stop: `10.0.4.102:50000 gives no answer at all: …`. */
-export function describePort({ address, port, state }: PortLook): string {
-  return `${address.includes(':') ? `[${address}]` : address}:${port} ${WORDS[state]}`;
+export function describePort({ address, port, state }: PortProbeResult): string {
+  return `${address.includes(':') ? `[${address}]` : address}:${port} ${PORT_STATE_TEXTS[state]}`;
 }
 
 /** Describes a barrier without naming the address. */
@@ -24,7 +24,7 @@ export function mayLackPermission(state: PortState, platform: string = process.p
 export const LOCAL_NETWORK_HINT =
   'If no machine answers, allow your terminal in System Settings > Privacy & Security > Local Network.';
 
-const WORDS: Readonly<Record<PortState, string>> = {
+const PORT_STATE_TEXTS: Readonly<Record<PortState, string>> = {
   open: 'is open, but what listens there does not answer',
   refused: 'refuses connections: something is on at this address, and nothing listens on the port',
   filtered: 'times out (host down, or port filtered)',

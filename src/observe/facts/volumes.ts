@@ -11,7 +11,7 @@ import {
   type DiscoveredVolume,
   type VolumeStatus,
 } from '../../talos-api/resources/volumes.ts';
-import { filled } from './filled.ts';
+import { nonEmptyField } from './filled.ts';
 import { freeBehind, largestFree, type PartitionTable } from './free-space.ts';
 import type { ObservedVolume } from './observation.ts';
 
@@ -50,14 +50,14 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     type: status.type || 'partition',
     ...optional('isEncrypted', location !== undefined && readEncryption(status, content)),
     ...(status.failedKeySyncs.length > 0 && { lacksKeys: true }),
-    ...filled('error', status.errorMessage),
-    ...filled('location', location),
-    ...filled('disk', disk),
-    ...filled('partition', status.partitionUuid || own?.partitionUuid),
+    ...nonEmptyField('error', status.errorMessage),
+    ...nonEmptyField('location', location),
+    ...nonEmptyField('disk', disk),
+    ...nonEmptyField('partition', status.partitionUuid || own?.partitionUuid),
     ...(status.sizeBytes === 0 ? {} : { sizeBytes: status.sizeBytes }),
     // Raw volumes and those that are not formatted yet have `none`.
-    ...filled('filesystem', status.filesystem === 'none' ? '' : status.filesystem),
-    ...filled('mountedAt', table.mountedAt.get(status.id)),
+    ...nonEmptyField('filesystem', status.filesystem === 'none' ? '' : status.filesystem),
+    ...nonEmptyField('mountedAt', table.mountedAt.get(status.id)),
     ...roomOf({ location, disk }, table),
   };
 }
@@ -101,11 +101,11 @@ function leftOver(partition: DiscoveredVolume, known: ReadonlySet<string>, table
       phase: 'undeclared',
       type: 'partition',
       ...(content !== '' && { isEncrypted: content === 'luks' }),
-      ...filled('location', location),
-      ...filled('disk', disk),
-      ...filled('partition', partition.partitionUuid),
+      ...nonEmptyField('location', location),
+      ...nonEmptyField('disk', disk),
+      ...nonEmptyField('partition', partition.partitionUuid),
       ...(sizeBytes === 0 ? {} : { sizeBytes }),
-      ...filled('filesystem', content === 'luks' ? '' : content),
+      ...nonEmptyField('filesystem', content === 'luks' ? '' : content),
       ...roomOf({ location, disk }, table),
     },
   ];

@@ -2,7 +2,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { wantedIp } from '../../spec/model.ts';
-import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
+import { belongToSameMachine } from '../facts/kubernetes-nodes.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import {
   valueOf,
@@ -12,8 +12,8 @@ import {
   type Observation,
 } from '../facts/observation.ts';
 import { listedMembers, runningMachineOf } from './etcd.ts';
-import { isOfMachine, isOfOtherMachine } from './machine-uuid.ts';
-import { vmStandingOf, type VmStanding } from './virtual-machine.ts';
+import { belongsToMachine, belongsToOtherMachine } from './machine-uuid.ts';
+import { classifyVm, type VmOwnership } from './virtual-machine.ts';
 import { kubernetesNodeOf } from '../facts/kubernetes.ts';
 
 export interface Binding {
@@ -29,7 +29,7 @@ export interface Binding {
   /** Another machine that still runs as this node, while the machine in the file does not. */
   readonly rival: Rival | undefined;
   /** The node's Proxmox VM, and whether Ichor may change it. */
-  readonly vm: VmStanding;
+  readonly vm: VmOwnership;
   /** While there is a conflict, no step targets the node. */
   readonly conflict: Conflict | undefined;
 }
@@ -56,8 +56,8 @@ export function bind(evidence: Evidence): Binding {
   const { spec, seen, observation } = evidence;
   const [listed, known] = [findMember(evidence), findNode(evidence)];
   const isMember = listed !== undefined && (spec.role === 'controlplane' || listed.hostname === spec.name);
-  const member = isMember && !isOfOtherNode(listed.hostname, evidence) ? listed : undefined;
-  const registered = known !== undefined && !isOfOtherNode(known.name, evidence) ? known : undefined;
+  const member = isMember && !belongsToOtherNode(listed.hostname, evidence) ? listed : undefined;
+  const registered = known !== undefined && !belongsToOtherNode(known.name, evidence) ? known : undefined;
   const isSecure = seen.reached.kind === 'secure';
   // A new machine must not get the address of a running node, even one that is about to move.
   const rival = isSecure
@@ -68,13 +68,14 @@ export function bind(evidence: Evidence): Binding {
     seen,
     member,
     registered,
-    replaces: registered !== undefined && isOfOtherMachine(seen, registered),
-    isReused: !isSecure && registered !== undefined && observation.nodes.some((one) => isOfMachine(one, registered)),
+    replaces: registered !== undefined && belongsToOtherMachine(seen, registered),
+    isReused:
+      !isSecure && registered !== undefined && observation.nodes.some((one) => belongsToMachine(one, registered)),
     rival,
-    vm: vmStandingOf(spec, seen),
+    vm: classifyVm(spec, seen),
     conflict: isSecure
       ? (takenName(evidence) ?? changedRole(spec, seen))
-      : rival && takenPlace(evidence, rival, member),
+      : rival && rivalConflict(evidence, rival, member),
   };
 }
 
@@ -95,7 +96,7 @@ function findNode({ spec, seen, observation }: Evidence): KubernetesNodeObservat
 }
 
 /** An address in the file may still be that of another node, which is yet to move. */
-function isOfOtherNode(name: string, { spec, seen, specs, observation }: Evidence): boolean {
+function belongsToOtherNode(name: string, { spec, seen, specs, observation }: Evidence): boolean {
   if (hostnameOf(seen) === name) return false;
   if (name !== spec.name && specs.some((other) => other.name === name)) return true;
   return observation.nodes.some((other) => other !== seen && hostnameOf(other) === name);
@@ -129,12 +130,12 @@ function findRival(
 /** True if the Node runs on another machine: the file already names new hardware, or has a mistyped MAC or address. */
 function isElsewhere(seen: NodeObservation, node: KubernetesNodeObservation): boolean {
   const { reached } = seen;
-  if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || isOfOtherMachine(seen, node);
+  if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || belongsToOtherMachine(seen, node);
   return reached.tried.length > 0 && !reached.tried.some((address) => node.internalIps.includes(address));
 }
 
 /** The refusal for a command on this node. The other machine would stay up with the cluster's keys. */
-export function rivalWords(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
+export function rivalRefusal(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
   return {
     message: `${name} still runs at ${address}, on a machine that is not the ${node} of the file`,
     hint: `Nothing was changed. Write ${name} into the file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
@@ -142,7 +143,7 @@ export function rivalWords(node: string, { name, address }: Rival): Omit<Conflic
 }
 
 /** Reports a conflict if the new and the old machine would share a name or an address. */
-function takenPlace({ spec: { name }, seen }: Evidence, rival: Rival, member?: EtcdMember): Conflict | undefined {
+function rivalConflict({ spec: { name }, seen }: Evidence, rival: Rival, member?: EtcdMember): Conflict | undefined {
   if (seen.reached.kind !== 'maintenance') return undefined;
   if (member?.hostname === rival.name && rival.name !== name)
     return {
@@ -168,7 +169,7 @@ function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conf
   const other = own && valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
   const isGone = other?.ready === false;
   // The other Node is this machine's own, from before a rename.
-  if (isGone && own !== undefined && areOfOneMachine(own, other)) return undefined;
+  if (isGone && own !== undefined && belongToSameMachine(own, other)) return undefined;
   const isTaken = other !== undefined || observation.nodes.some((one) => one !== seen && hostnameOf(one) === name);
   // Only Kubernetes knows of a machine that is off.
   const mayBeSwapped = valueOf(observation.kubernetes) === undefined && specs.some((one) => one.name === runsAs);

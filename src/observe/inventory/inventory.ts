@@ -11,7 +11,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../facts/observation.ts';
-import { bind, rivalWords, type Binding } from './binding.ts';
+import { bind, rivalRefusal, type Binding } from './binding.ts';
 import { etcdOf, type EtcdInventory } from './etcd.ts';
 import { unlistedMachines, type UnlistedMachine } from './unlisted.ts';
 
@@ -48,7 +48,7 @@ export function identify(
   const binding = (name: string): Binding => {
     const found = bindings.find(({ spec }) => spec.name === name);
     if (found === undefined) throw new IchorError('not-found', `the file has no node ${name}`);
-    const refusal = found.rival === undefined ? found.conflict : rivalWords(name, found.rival);
+    const refusal = found.rival === undefined ? found.conflict : rivalRefusal(name, found.rival);
     if (refusal !== undefined) throw new IchorError('refused', refusal.message, { hint: refusal.hint });
     return found;
   };

@@ -2,7 +2,7 @@
 import { whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import { valueOf, type KubernetesNodeObservation, type NodeObservation } from '../facts/observation.ts';
 
-export function isOfOtherMachine(
+export function belongsToOtherMachine(
   { reached, facts }: NodeObservation,
   { systemUuid }: Pick<KubernetesNodeObservation, 'systemUuid'>,
 ): boolean {
@@ -14,7 +14,7 @@ export function isOfOtherMachine(
 }
 
 /** False if the UUID is unknown or not unique. */
-export function isOfMachine({ facts }: NodeObservation, { systemUuid }: KubernetesNodeObservation): boolean {
+export function belongsToMachine({ facts }: NodeObservation, { systemUuid }: KubernetesNodeObservation): boolean {
   const uuid = valueOf(facts.identity)?.uuid?.toLowerCase();
   return uuid !== undefined && whyUuidIsShared(uuid) === undefined && isSameUuid(uuid, systemUuid);
 }

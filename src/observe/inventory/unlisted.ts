@@ -1,7 +1,7 @@
 /** Machines of the cluster that the file does not name: taken out of it, or never written into it. */
 import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp } from '../../spec/model.ts';
-import { areOfOneMachine } from '../facts/kubernetes-nodes.ts';
+import { belongToSameMachine } from '../facts/kubernetes-nodes.ts';
 import type { Fleet, MachineSpec } from '../facts/machine-spec.ts';
 import {
   nodeIn,
@@ -87,6 +87,6 @@ function isReplaced(node: KubernetesNodeObservation, { nodes }: Nodes, observati
   return observation.nodes.some(({ reached, facts }) => {
     const own = valueOf(facts.kubernetesNode);
     const isThere = reached.kind === 'secure' && node.internalIps.includes(reached.address);
-    return isThere && own?.ready === true && own.name !== node.name && !areOfOneMachine(own, node);
+    return isThere && own?.ready === true && own.name !== node.name && !belongToSameMachine(own, node);
   });
 }

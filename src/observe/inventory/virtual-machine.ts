@@ -4,7 +4,7 @@ import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 
-export type VmStanding =
+export type VmOwnership =
   /** `none`: the file gives Ichor no VM to manage. `absent`: no VM has the node's VMID. */
   | { readonly kind: 'none' | 'absent' }
   | { readonly kind: 'unread'; readonly why: string }
@@ -13,7 +13,7 @@ export type VmStanding =
   /** `why` completes "VM 301 …". */
   | { readonly kind: 'other'; readonly machine: FoundMachine; readonly why: string };
 
-export function vmStandingOf(spec: MachineSpec, seen: NodeObservation): VmStanding {
+export function classifyVm(spec: MachineSpec, seen: NodeObservation): VmOwnership {
   const fact = seen.facts.virtualMachine;
   if (spec.proxmox?.api === undefined) return { kind: 'none' };
   if (fact.kind === 'unread') return { kind: 'unread', why: fact.why };
@@ -52,7 +52,7 @@ export function managedVm({
   vm,
 }: {
   readonly spec: MachineSpec;
-  readonly vm: VmStanding;
+  readonly vm: VmOwnership;
 }): FoundMachine | undefined {
   const { name } = spec;
   const refusal = (message: string, hint: string, code: 'refused' | 'unreachable' = 'refused'): IchorError =>

@@ -9,9 +9,9 @@ import { canonicalJson } from './digest.ts';
 export type Documents = ReadonlyMap<string, unknown>;
 
 /** The canonical text of a config, for digests. */
-export function canonicalConfig(config: string, except?: Exception): string {
+export function canonicalConfig(config: string, except?: EphemeralValues): string {
   const documents = parseConfig(config);
-  const texts = [...(except === undefined ? documents : settled(documents, except))]
+  const texts = [...(except === undefined ? documents : withWantedEphemerals(documents, except))]
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([name, document]) => `[${JSON.stringify(name)},${canonicalDocument(document)}]`);
   return `[${texts.join(',')}]`;
@@ -27,13 +27,13 @@ function canonicalDocument(document: unknown): string {
 }
 
 /** Ephemeral values in the wanted config match any value in the running one. */
-export interface Exception {
+export interface EphemeralValues {
   readonly wanted: string;
   readonly ephemeral: readonly string[];
 }
 
 /** The running documents, with each ephemeral value replaced by the wanted one. */
-export function settled(running: Documents, { wanted, ephemeral }: Exception): Documents {
+export function withWantedEphemerals(running: Documents, { wanted, ephemeral }: EphemeralValues): Documents {
   // A value of a few letters would be found everywhere.
   const values = ephemeral.filter((value) => value.length >= SHORTEST_EPHEMERAL);
   if (values.length === 0) return running;

@@ -6,7 +6,7 @@ import { diffConfigs } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 /** Picks the variant with fewer differences. Otherwise every part that a gate has released would count as a difference. */
-export function nearerForm(running: string, wanted: WantedConfig): WantedConfig {
+export function closestVariant(running: string, wanted: WantedConfig): WantedConfig {
   const { config, released, ephemeral = [] } = wanted;
   if (released === undefined || running === config) return wanted;
   const distanceTo = (form: string): number => diffConfigs(running, form, ephemeral).length;
@@ -14,7 +14,7 @@ export function nearerForm(running: string, wanted: WantedConfig): WantedConfig 
 }
 
 /** The wanted config including its held-back parts, for a node that meets their prerequisites. Undefined if nothing is held back. */
-export function wholeForm(wanted: WantedConfig): WantedConfig | undefined {
+export function fullVariant(wanted: WantedConfig): WantedConfig | undefined {
   const { released, gates = [], older } = wanted;
   if (released === undefined) return undefined;
   const isWhole = (form: string): boolean => gates.every(({ part }) => form.includes(part));

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeDocumentsFor, documentOf } from '../../talos/documents-text.ts';
 import { canonicalConfig } from './canonical.ts';
-import { placesIn, settingDifferences, withSettings } from './diff.ts';
+import { settingIdsIn, settingDifferences, withSettings } from './diff.ts';
 
 const TALOS = 'v1.13.9';
 
@@ -92,7 +92,7 @@ describe('some of the wanted settings', () => {
         );
 
         const removed = all.filter(({ change }) => change === 'removed').map(({ place }) => place);
-        expect(placesIn(running)).toEqual(expect.arrayContaining(removed));
+        expect(settingIdsIn(running)).toEqual(expect.arrayContaining(removed));
         expect(all.length === 0).toBe(canonicalConfig(running) === canonicalConfig(wanted));
         expect(canonicalConfig(withSettings(running, wanted, { talos: TALOS, takes: () => true }))).toBe(
           canonicalConfig(wanted),
@@ -109,7 +109,7 @@ describe('some of the wanted settings', () => {
   });
 
   test('a place is the same for any position of the entry', () => {
-    const places = placesIn(configOf({ sans: ['x', 'live'], sysctls: { a: '1' } }));
+    const places = settingIdsIn(configOf({ sans: ['x', 'live'], sysctls: { a: '1' } }));
     const [removed] = settingDifferences(configOf({ sans: ['live'] }), configOf({ sans: [] }));
 
     expect(places).toContain(removed?.place);
@@ -127,7 +127,7 @@ describe('some of the wanted settings', () => {
       'machine.kubelet.extraMounts[0].options[1]',
       'machine.kubelet.extraMounts[0].type',
     ]);
-    expect(placesIn(before)).toEqual(expect.arrayContaining(removed.map(({ place }) => place)));
+    expect(settingIdsIn(before)).toEqual(expect.arrayContaining(removed.map(({ place }) => place)));
   });
 });
 

@@ -7,7 +7,7 @@ import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from
 import { documentOf, encodeDocumentsFor, isPlainObject } from '../../talos/documents-text.ts';
 import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-documents.ts';
 import { canonicalJson } from './digest.ts';
-import { parseConfig, settled, type Documents } from './canonical.ts';
+import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
 import { mayShow, SECRET } from './redact.ts';
 
@@ -124,26 +124,26 @@ function orderDifference(before: Documents, after: Documents): SettingDifference
       .join(', '),
   );
   if (from === undefined || to === undefined || from === to) return undefined;
-  return { document: ORDERED, path: 'order', change: 'changed', from, to, place: placeOf(ORDERED, ['order']) };
+  return { document: ORDERED, path: 'order', change: 'changed', from, to, place: settingId(ORDERED, ['order']) };
 }
 
 /** The ids of all documents, settings and list entries in a config. */
-export function placesIn(config: string): readonly string[] {
+export function settingIdsIn(config: string): readonly string[] {
   return [...parseConfig(config)].flatMap(([document, value]) => [
-    placeOf(document, []),
-    ...placesUnder(document, [], withoutEmpty(value)),
+    settingId(document, []),
+    ...settingIdsUnder(document, [], withoutEmpty(value)),
   ]);
 }
 
-function placesUnder(document: string, steps: readonly string[], value: unknown): readonly string[] {
+function settingIdsUnder(document: string, steps: readonly string[], value: unknown): readonly string[] {
   if (isRecord(value) && !isEmptySetting(value))
-    return Object.entries(value).flatMap(([key, inner]) => placesUnder(document, [...steps, key], inner));
+    return Object.entries(value).flatMap(([key, inner]) => settingIdsUnder(document, [...steps, key], inner));
   const entries = Array.isArray(value) ? value.map((entry) => [entryKey(entry), entry] as const) : [];
   // Entries that cannot be told apart are one setting.
-  if (entries.length === 0 || new Map(entries).size < entries.length) return [placeOf(document, steps)];
+  if (entries.length === 0 || new Map(entries).size < entries.length) return [settingId(document, steps)];
   return entries.flatMap(([key, entry]) => {
     const inner = [...steps, `[${key}]`];
-    return [placeOf(document, inner), ...(isRecord(entry) ? placesUnder(document, inner, entry) : [])];
+    return [settingId(document, inner), ...(isRecord(entry) ? settingIdsUnder(document, inner, entry) : [])];
   });
 }
 
@@ -167,11 +167,11 @@ interface Configs {
 
 /** Returns the documents changed by the accepted differences. An undefined value means that the document is removed. */
 function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): ReadonlyMap<string, unknown> {
-  const before = settled(parseConfig(running), { wanted, ephemeral });
+  const before = withWantedEphemerals(parseConfig(running), { wanted, ephemeral });
   const after = parseConfig(wanted);
   const changed = new Map<string, unknown>();
   for (const document of new Set([...before.keys(), ...after.keys()])) {
-    const place = placeOf(document, []);
+    const place = settingId(document, []);
     if (!after.has(document)) {
       if (take({ document, path: '', change: 'removed', place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
@@ -298,7 +298,7 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
     change,
     ...(change === 'added' ? {} : { from: shown(keys, from) }),
     ...(change === 'removed' ? {} : { to: shown(keys, to) }),
-    place: placeOf(document, steps),
+    place: settingId(document, steps),
   };
 }
 
@@ -330,7 +330,7 @@ function shownMap(keys: readonly string[], entries: readonly (readonly [string, 
     : `(${entries.map(([key]) => key).join(', ')})`;
 }
 
-export function placeOf(document: string, steps: readonly string[]): string {
+export function settingId(document: string, steps: readonly string[]): string {
   return JSON.stringify([document, ...steps]);
 }
 

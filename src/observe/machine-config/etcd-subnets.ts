@@ -2,7 +2,7 @@
  * Decides whether a change of etcd's advertised subnets needs a reboot. It does only if etcd would advertise an address that it does not
  * listen on.
  */
-import { passes } from '../../spec/ip.ts';
+import { passesSubnetFilter } from '../../spec/ip.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { ConfigDifference } from './diff.ts';
@@ -17,18 +17,18 @@ export async function withEtcdEffects(
   differences: readonly ConfigDifference[],
   { running, wanted, addresses }: SubnetChange,
 ): Promise<readonly ConfigDifference[]> {
-  if (addresses === undefined || !differences.some(isOfEtcdSubnets)) return differences;
+  if (addresses === undefined || !differences.some(isEtcdSubnetChange)) return differences;
   const [before = [], after = []] = [running, wanted].map(
     (text) => effectiveConfig(configValues(text) ?? []).etcdSubnets,
   );
   // A /32 or /128 address is a VIP, which moves between nodes.
   const own = (await addresses()).filter((cidr) => !/\/(32|128)$/.test(cidr)).map((cidr) => cidr.replace(/\/\d+$/, ''));
-  const advertised = own.filter((ip) => after.length === 0 || passes(ip, after));
-  if (advertised.length === 0 || !advertised.every((ip) => before.length === 0 || passes(ip, before)))
+  const advertised = own.filter((ip) => after.length === 0 || passesSubnetFilter(ip, after));
+  if (advertised.length === 0 || !advertised.every((ip) => before.length === 0 || passesSubnetFilter(ip, before)))
     return differences;
-  return differences.map((one) => (isOfEtcdSubnets(one) ? { ...one, effect: { kind: 'network' } } : one));
+  return differences.map((one) => (isEtcdSubnetChange(one) ? { ...one, effect: { kind: 'network' } } : one));
 }
 
-export function isOfEtcdSubnets({ document, path }: ConfigDifference): boolean {
+export function isEtcdSubnetChange({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1' && path.startsWith('cluster.etcd.advertisedSubnets');
 }

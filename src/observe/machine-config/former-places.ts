@@ -3,14 +3,14 @@
  * those fields, and so tells whether the file had the setting.
  */
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
-import { placesIn, stepsOf, type ConfigDifference } from './diff.ts';
+import { settingIdsIn, stepsOf, type ConfigDifference } from './diff.ts';
 import { TO_DOCUMENTS } from './kubelet-form.ts';
 
 export type FormerPlaces = (difference: Pick<ConfigDifference, 'document' | 'path'>) => readonly string[];
 
 export function formerPlacesIn(running: string): FormerPlaces {
   const { changes } = migrateConfig(running, TO_DOCUMENTS);
-  const places = placesIn(running).map((place) => ({ place, steps: stepsOf(place) }));
+  const places = settingIdsIn(running).map((place) => ({ place, steps: stepsOf(place) }));
   return ({ document, path }) => {
     const fields = changes.flatMap((change) =>
       change.documents.includes(document.replace('/', ' ')) ? `v1alpha1.${change.path}.` : [],

@@ -9,7 +9,10 @@ import type { WantedConfig } from './wanted-config.ts';
 /** Returns the config unchanged if it lacks nothing. */
 export function withImageNeeds(running: string, { config, imageNeeds }: WantedConfig, talos: string): string {
   if (imageNeeds === undefined) return running;
-  return withAdditions(running, config, [...imageNeeds(wordsOf(running, talos)), ...neededFiles(config, talos)]);
+  return withAdditions(running, config, [
+    ...imageNeeds(configFormatVersion(running, talos)),
+    ...neededFiles(config, talos),
+  ]);
 }
 
 /** The config documents that provide files which extension services wait for on this Talos version. */
@@ -24,6 +27,6 @@ export function neededFiles(config: string, talos: string): readonly Fields[] {
  * The Talos version whose config format the node uses. A node upgraded to 1.14 keeps its old format, and Talos rejects a setting given in
  * both.
  */
-function wordsOf(running: string, talos: string): string {
+function configFormatVersion(running: string, talos: string): string {
   return isAtLeastMinor(talos, '1.14') && !/^kind: Kube(Cluster|Network)Config\s*$/m.test(running) ? 'v1.13.0' : talos;
 }

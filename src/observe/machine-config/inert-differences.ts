@@ -24,9 +24,9 @@ export function withInertMarked<T extends Difference>(
   let bringsNothing: boolean | undefined;
   return differences.map((difference) => {
     const isInert =
-      (isOfInstaller(difference) && !changesBoot(difference)) ||
+      (isInstallerChange(difference) && !changesBoot(difference)) ||
       (isImageOf('kube-proxy', difference) && [configs.running, configs.wanted].every(hasNoProxy)) ||
-      (isOfManifest(difference) && (bringsNothing ??= hasAllObjects(configs)));
+      (isInlineManifestChange(difference) && (bringsNothing ??= hasAllObjects(configs)));
     return isInert ? { ...difference, isInert } : difference;
   });
 }
@@ -49,11 +49,11 @@ const UNREAD = [
   'machine.features.apidCheckExtKeyUsage',
 ];
 
-export function isUnread({ document, path }: Difference, talos: string): boolean {
+export function isIgnoredByTalos({ document, path }: Difference, talos: string): boolean {
   return document === 'v1alpha1' && UNREAD.includes(path) && isAtLeastMinor(talos, '1.12');
 }
 
-function isOfInstaller({ document, path }: Difference): boolean {
+function isInstallerChange({ document, path }: Difference): boolean {
   return document === 'v1alpha1'
     ? /^machine\.install\.(image|wipe)$/.test(path)
     : document === 'UnattendedInstallConfig' && /^(installer\.image|provisioning\.wipe)$/.test(path);
@@ -61,13 +61,13 @@ function isOfInstaller({ document, path }: Difference): boolean {
 
 /** True if the installer's platform or Secure Boot setting changes. The image content is the same, so no upgrade is planned. */
 export function changesBoot(difference: Difference): boolean {
-  if (!isOfInstaller(difference)) return false;
+  if (!isInstallerChange(difference)) return false;
   const [from, to] = [parseInstallerImage(difference.from ?? ''), parseInstallerImage(difference.to ?? '')];
   if (from.kind !== 'factory' || to.kind !== 'factory') return false;
   return from.secureboot !== to.secureboot || (from.platform ?? to.platform) !== (to.platform ?? from.platform);
 }
 
-export function isOfManifest({ document, path }: Difference): boolean {
+export function isInlineManifestChange({ document, path }: Difference): boolean {
   return document === 'v1alpha1'
     ? /^cluster\.inlineManifests\b/.test(path)
     : document.startsWith('KubeInlineManifestConfig/');

@@ -73,16 +73,16 @@ export function isKubernetesImage(difference: ConfigDifference): boolean {
  * Whether the difference affects Talos' manifests: the settings of kube-proxy, CoreDNS or flannel, or manifests in the config. Replacing the
  * CNI does not count.
  */
-export function isOfTalosManifests(difference: ConfigDifference): boolean {
+export function affectsTalosManifests(difference: ConfigDifference): boolean {
   const { document, path, change, mayGo, place, effect } = difference;
   if (effect?.kind !== 'kubernetes' || place === undefined || isKubernetesImage(difference)) return false;
   if (change === 'removed' && mayGo !== true) return false;
-  if (isOfCni(difference)) return false;
+  if (replacesCni(difference)) return false;
   return document === 'v1alpha1' || path !== '' || /^Kube(Inline|External)ManifestConfig/.test(document);
 }
 
 /** Whether the difference replaces the CNI, as opposed to changing its settings. */
-export function isOfCni({ document, path }: ConfigDifference): boolean {
+export function replacesCni({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? /^cluster\.network\.cni(\.(name|urls)\b|$)/.test(path)
     : document === 'KubeFlannelCNIConfig' && path === '';

@@ -11,7 +11,7 @@ import type { WantedConfig } from './wanted-config.ts';
  * Converts the running config to the 1.14 documents if the wanted config uses them and no older format fits. That happens if another tool
  * wrote some of them, or a patch in the cluster file is one.
  */
-export function inWordsOf(wanted: WantedConfig, running: string): string {
+export function inWantedFormat(wanted: WantedConfig, running: string): string {
   return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewritten(wanted, running) : running;
 }
 

@@ -2,7 +2,7 @@
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { configValues, documentName } from '../../talos/config-values.ts';
 import { valueAt } from '../../talos/effective/words.ts';
-import { placeOf, withSettings, type ConfigDifference } from './diff.ts';
+import { settingId, withSettings, type ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 /** These names appear in plans and observations. */
@@ -22,7 +22,7 @@ export function lackedDefaults(config: string): readonly string[] {
 /** The new defaults that the wanted config enables although the cluster file does not ask for them. */
 export function unaskedDefaults({ config, defaults }: WantedConfig): readonly string[] {
   return NEW_DEFAULTS.filter(
-    (one) => isOn(config, one) && defaults?.(config)(placeOf(one.document, one.path)) === true,
+    (one) => isOn(config, one) && defaults?.(config)(settingId(one.document, one.path)) === true,
   ).map(({ name }) => name);
 }
 

@@ -13,7 +13,7 @@ import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
  * Whether this kind can be added to an older config. Link documents cannot mix with legacy fields, and the 1.14 documents replace older
  * settings (see `mixed-words.ts`).
  */
-function standsBeside(kind: string, older: TalosMinor): boolean {
+function canJoinOlderConfig(kind: string, older: TalosMinor): boolean {
   const isOfLinks = endsDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
   return !isOfLinks && !documentTable(older).kinds.has(kind) && documentTable('1.13').kinds.has(kind);
 }
@@ -36,11 +36,11 @@ export interface PartedPatches {
   readonly newerKinds: ReadonlySet<string>;
 }
 
-export function partPatches(all: readonly Patch[], older: TalosMinor): PartedPatches {
+export function splitNewerDocuments(all: readonly Patch[], older: TalosMinor): PartedPatches {
   const newerKinds = new Set<string>();
   const patches = all.flatMap((patch) => {
     const documents = patch.text.split(SEPARATOR).filter((text) => text.trim() !== '');
-    const newer = documents.filter((text) => standsBeside(kindOf(text), older));
+    const newer = documents.filter((text) => canJoinOlderConfig(kindOf(text), older));
     for (const text of newer) newerKinds.add(kindOf(text));
     const others = documents.filter((text) => !newer.includes(text) && !deletesUnknown(text, older));
     if (others.length === documents.length) return patch;

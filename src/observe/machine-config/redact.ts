@@ -30,7 +30,7 @@ const SECRET_WORDS = new Set([
   'manifests',
 ]);
 /** A PEM block, or a long run of letters and digits that no name or version has. */
-const SECRET_LOOKS = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z])[A-Za-z0-9+/_=-]{40,}/;
+const SECRET_PATTERN = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z])[A-Za-z0-9+/_=-]{40,}/;
 /** A URL with a user or a query (`https://me:password@proxy`, `?jointoken=`), or an argument such as `--admin-password=`. */
 const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;
 const LONGEST_SHOWN = 160;
@@ -43,7 +43,7 @@ export function mayShow(path: readonly string[], value: string): boolean {
   if (path.some((key) => wordsOf(key).some((word) => SECRET_WORDS.has(word)))) return false;
   if (SECRET_PARTS.test(value)) return false;
   // Image references hold the schematic id: 64 hexadecimal digits, and public.
-  return !SECRET_LOOKS.test(value.replaceAll(/\b[0-9a-f]{64}\b/g, 'id'));
+  return !SECRET_PATTERN.test(value.replaceAll(/\b[0-9a-f]{64}\b/g, 'id'));
 }
 
 /** Redacts a kernel argument's value if it may be secret. URLs carry tokens in their query (`talos.config=`, `siderolink.api=`). */

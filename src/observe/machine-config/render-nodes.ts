@@ -14,8 +14,8 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { objectionsTo } from '../../talos/validate/validate.ts';
-import { partPatches, withDocumentsOf } from './newer-documents.ts';
+import { errorsByKnownRules } from '../../talos/validate/validate.ts';
+import { splitNewerDocuments, withDocumentsOf } from './newer-documents.ts';
 import { formsIn } from './running-forms.ts';
 import type { OlderForms } from './wanted-config.ts';
 
@@ -93,7 +93,7 @@ function earlierForms(
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
-      const { patches, newerKinds } = partPatches(node.patches, tablesOf(talos).minor);
+      const { patches, newerKinds } = splitNewerDocuments(node.patches, tablesOf(talos).minor);
       const forms = formsOf(
         renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
       );
@@ -145,7 +145,7 @@ function unlessRefused(make: () => readonly string[]): readonly string[] {
 /** Talos refuses some documents beside the older settings for the same thing. Objections to the file's own settings do not count against a form. */
 function isValid(form: string, { renderer, node, image }: FormParts): boolean {
   const options = { talos: node.talos, mode: node.platform === 'container' ? 'container' : 'metal' } as const;
-  const count = objectionsTo(form, options).length;
+  const count = errorsByKnownRules(form, options).length;
   if (count === 0) return true;
-  return isBeyondTables(node.talos) && count <= objectionsTo(renderer.render(node, image).config, options).length;
+  return isBeyondTables(node.talos) && count <= errorsByKnownRules(renderer.render(node, image).config, options).length;
 }

@@ -32,8 +32,8 @@ export function withoutSameNetwork<T extends DifferencePath>(
   differences: readonly T[],
   compared: NetworkComparison,
 ): readonly T[] {
-  const isOfNetwork = differences.some(isOfLinks);
-  if (!isOfNetwork && !differences.some(isOfHostname)) return differences;
+  const isOfNetwork = differences.some(isLinkChange);
+  if (!isOfNetwork && !differences.some(isHostnameChange)) return differences;
   const [running, wanted] = [configValues(compared.running), configValues(compared.wanted)];
   if (running === undefined || wanted === undefined) return differences;
   const name = hostnameOf(running);
@@ -41,16 +41,16 @@ export function withoutSameNetwork<T extends DifferencePath>(
   const seen = isOfNetwork ? networkOf(running, compared.links) : undefined;
   const hasSameLinks = seen !== undefined && seen === networkOf(wanted, compared.links);
   return differences.filter(
-    (difference) => !(hasSameName && isOfHostname(difference)) && !(hasSameLinks && isOfLinks(difference)),
+    (difference) => !(hasSameName && isHostnameChange(difference)) && !(hasSameLinks && isLinkChange(difference)),
   );
 }
 
-function isOfHostname({ document, path }: DifferencePath): boolean {
+function isHostnameChange({ document, path }: DifferencePath): boolean {
   // A machine without its own name gets one from its MAC or its address: `stableHostname` chooses.
   return document === 'HostnameConfig' || /^machine\.(network\.hostname|features\.stableHostname)$/.test(path);
 }
 
-function isOfLinks({ document, path }: DifferencePath): boolean {
+function isLinkChange({ document, path }: DifferencePath): boolean {
   const [kind = ''] = document.split('/');
   return KNOWN[kind] !== undefined || (document === 'v1alpha1' && /^machine\.network\.interfaces\b/.test(path));
 }

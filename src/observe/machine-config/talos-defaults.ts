@@ -9,7 +9,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import { documentsFor } from '../../talos/generate/generate.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { placesIn, settingDifferences, stepsOf } from './diff.ts';
+import { settingIdsIn, settingDifferences, stepsOf } from './diff.ts';
 
 /** Whether the wanted config has a setting only as a Talos default. */
 export type IsDefault = (place: string) => boolean;
@@ -64,7 +64,7 @@ const NO_SECRETS: SecretsBundle = {
 
 /** A setting in a patch counts as requested, even if it equals the default. */
 function placesInPatches({ patches }: NodeSpec): readonly string[] {
-  return patches.flatMap(({ text }) => (configValues(text) === undefined ? [] : placesIn(text)));
+  return patches.flatMap(({ text }) => (configValues(text) === undefined ? [] : settingIdsIn(text)));
 }
 
 function isWithin(steps: readonly string[], outer: readonly string[]): boolean {

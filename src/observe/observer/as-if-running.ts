@@ -14,7 +14,7 @@ import {
 import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { STATIC_PARTS, type KubernetesPart } from '../facts/kubernetes-parts.ts';
+import { STATIC_PARTS, type KubernetesComponentState } from '../facts/kubernetes-parts.ts';
 import { factsUnread } from './node-facts.ts';
 import { addonsAsIfRunning } from './offline-addons.ts';
 
@@ -76,7 +76,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
 }
 
 /** The components' flags are omitted, since only a running node knows all of them. */
-function partsOf({ role }: NodeSpec, config: string): readonly KubernetesPart[] {
+function partsOf({ role }: NodeSpec, config: string): readonly KubernetesComponentState[] {
   const images = kubernetesImages(config);
   const names = role === 'worker' ? (['kubelet'] as const) : ([...STATIC_PARTS, 'kubelet', 'kube-proxy'] as const);
   return names.flatMap((name) => {

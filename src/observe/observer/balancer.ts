@@ -1,12 +1,12 @@
 /** Observes the load balancer in front of the Kubernetes API, and its backends. */
-import { lookAtBalancer, type BalancerLook } from '../../kubernetes/balancer-look.ts';
-import type { LookAtServer } from '../../kubernetes/server-look.ts';
+import { inspectBalancer, type BalancerReport } from '../../kubernetes/balancer-look.ts';
+import type { InspectServer } from '../../kubernetes/server-look.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
 export interface BalancerParts {
   readonly cluster: Cluster;
-  readonly lookAtServer?: LookAtServer;
+  readonly lookAtServer?: InspectServer;
 }
 
 /** Undefined if the cluster file names no balancer, or its backends cannot be determined. */
@@ -14,19 +14,19 @@ export async function readBalancer(
   { cluster, lookAtServer }: BalancerParts,
   addresses: ReadonlyMap<string, string>,
   signal: AbortSignal,
-): Promise<BalancerLook | undefined> {
+): Promise<BalancerReport | undefined> {
   const { endpoint } = cluster;
   if (endpoint.outside === undefined || lookAtServer === undefined) return undefined;
   const planes = controlPlanes(cluster).flatMap(({ name }) => {
     const address = addresses.get(name);
     return address === undefined ? [] : [{ name, address }];
   });
-  return lookAtBalancer({ endpoint, controlPlanes: planes, look: lookAtServer }, signal);
+  return inspectBalancer({ endpoint, controlPlanes: planes, look: lookAtServer }, signal);
 }
 
-export function balancerLook(parts: BalancerParts): FurtherLook {
+export function balancerPass(parts: BalancerParts): ObservationPass {
   return async (seen, { request, signal }) => {
-    if (!isWhole(request) || seen.kubernetes.kind === 'unread') return seen;
+    if (!isFullObservation(request) || seen.kubernetes.kind === 'unread') return seen;
     const addresses = new Map(
       seen.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [[node, reached.address] as const] : [])),
     );

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { seen, withApi } from '../../../test/support/step-table.ts';
-import { withLooks } from './further-looks.ts';
-import { manifestsLook } from './bootstrap-manifests.ts';
+import { withPasses } from './further-looks.ts';
+import { manifestsObservationPass } from './bootstrap-manifests.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 
 test('a control plane that has not made its manifests yet does not mean that the cluster has them all', async () => {
@@ -12,7 +12,7 @@ test('a control plane that has not made its manifests yet does not mean that the
     kubernetes: { session: () => EMPTY_KUBERNETES },
     reach: { secureSessionOf: () => ({ listResources: async () => [] }) },
   } as unknown as LiveObserver;
-  const { observe } = withLooks(observer, [manifestsLook(smallCluster({ controlPlanes: 1 }), () => true)]);
+  const { observe } = withPasses(observer, [manifestsObservationPass(smallCluster({ controlPlanes: 1 }), () => true)]);
 
   const { manifests } = await observe(
     { nodes: [], facts: [], kubernetes: true, manifests: true },

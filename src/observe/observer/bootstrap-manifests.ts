@@ -2,28 +2,28 @@
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { messageOf } from '../../base/errors.ts';
-import { findMissing, lookAtManifests, type ManifestLook } from '../../kubernetes/bootstrap-manifests.ts';
+import { findMissing, compareManifests, type ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
 import { areManifestsDue } from '../../kubernetes/due-manifests.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { readBootstrapManifests, readBuiltInManifests } from '../facts/bootstrap-manifests.ts';
 import { read, unread, valueOf, type Fact, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
-import { unlessNewer } from '../../base/format-version.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { ownerOf } from '../../kubernetes/addons/owner.ts';
 
-export function manifestsLook(cluster: Cluster, isSyncConfirmed: () => boolean): FurtherLook {
+export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () => boolean): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();
     if (session === undefined || seen.kubernetes.kind === 'unread') return seen;
-    if (request.manifests !== true && !isWhole(request)) return seen;
-    const isDue = await areManifestsDue(session.objects, { signal }).catch(unlessNewer);
+    if (request.manifests !== true && !isFullObservation(request)) return seen;
+    const isDue = await areManifestsDue(session.objects, { signal }).catch(rethrowIfNewerFormat);
     signal.throwIfAborted();
     const isAsked = request.manifests === true || isSyncConfirmed() || isDue === true;
     const behind = isAsked ? 'all' : await whatIsBehind(session, seen, cluster, signal);
     if (behind === undefined) return seen;
-    const manifests = await look(observer, cluster, session, signal);
+    const manifests = await readManifestStatus(observer, cluster, session, signal);
     return {
       ...seen,
       manifests: behind === 'all' ? manifests : onlyProxy(manifests),
@@ -33,9 +33,9 @@ export function manifestsLook(cluster: Cluster, isSyncConfirmed: () => boolean):
 }
 
 /** From Talos 1.13 on, an object that somebody deletes is never created again (siderolabs/talos k8s/manifest_apply.go). */
-export function missingObjectsLook(cluster: Cluster): FurtherLook {
+export function missingObjectsPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {
-    if (seen.kubernetes.kind === 'unread' || !isWhole(request)) return seen;
+    if (seen.kubernetes.kind === 'unread' || !isFullObservation(request)) return seen;
     const objects = observer.kubernetes.session()?.objects;
     const [plane] = controlPlanes(cluster).flatMap(({ name }) => observer.reach.secureSessionOf(name) ?? []);
     if (objects === undefined || plane === undefined) return seen;
@@ -85,24 +85,24 @@ async function whatIsBehind(
 }
 
 /** Keeps only kube-proxy, since newer images in other manifests would look like an unfinished Kubernetes upgrade. */
-function onlyProxy(looks: Fact<readonly ManifestLook[]>): Fact<readonly ManifestLook[]> {
+function onlyProxy(looks: Fact<readonly ManifestStatus[]>): Fact<readonly ManifestStatus[]> {
   if (looks.kind === 'unread') return looks;
   return { ...looks, value: looks.value.filter(({ object }) => object === 'DaemonSet kube-system/kube-proxy') };
 }
 
-async function look(
+async function readManifestStatus(
   { reach }: LiveObserver,
   cluster: Cluster,
   { objects, target }: KubernetesSession,
   signal: AbortSignal,
-): Promise<Fact<readonly ManifestLook[]>> {
+): Promise<Fact<readonly ManifestStatus[]>> {
   const [plane] = controlPlanes(cluster).flatMap(({ name }) => reach.secureSessionOf(name) ?? []);
   if (plane === undefined) return unread('no control plane is reached directly');
   try {
     const manifests = await readBootstrapManifests(plane, { signal });
     // Some manifests cannot be disabled, so an empty list means that Talos has not generated them yet.
     if (manifests.length === 0) return unread('the control plane has not generated its manifests yet');
-    return read(await lookAtManifests(objects, manifests, { signal }), `Manifests, Kubernetes API at ${target.host}`);
+    return read(await compareManifests(objects, manifests, { signal }), `Manifests, Kubernetes API at ${target.host}`);
   } catch (reason) {
     signal.throwIfAborted();
     return unread(messageOf(reason));

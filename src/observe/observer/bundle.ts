@@ -5,7 +5,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { judgeBundle, outdatedSecrets, type BundleState, type BundleWitness } from '../facts/bundle-state.ts';
 import { valueOf, type NodeFacts, type Reached } from '../facts/observation.ts';
 import type { ObserveParts } from './cluster-observer.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
 type Parts = Pick<ObserveParts, 'cluster' | 'bundle' | 'findBundleCopy'>;
 
@@ -20,9 +20,9 @@ const HANDSHAKES: Partial<Record<Reached['kind'], BundleWitness['handshake']>> =
   foreign: 'refused',
 };
 
-export function bundleLook(parts: Parts): FurtherLook {
+export function bundlePass(parts: Parts): ObservationPass {
   return async (seen, { request }) =>
-    parts.bundle === undefined || !isWhole(request)
+    parts.bundle === undefined || !isFullObservation(request)
       ? seen
       : { ...seen, bundle: await readBundleState(parts, parts.bundle, seen.nodes) };
 }

@@ -17,7 +17,7 @@ import { readInstallerPull } from '../facts/install.ts';
 import { KubeletReader } from './kubelet.ts';
 import { readNodeDrift } from '../facts/node-drift.ts';
 import { KubernetesReader, kubernetesNodeOf } from '../facts/kubernetes.ts';
-import { LatestLooks } from './recent-reads.ts';
+import { RecentReads } from './recent-reads.ts';
 import { createLimiter } from '../discovery/concurrency-limit.ts';
 import {
   read,
@@ -32,7 +32,7 @@ import {
 } from '../facts/observation.ts';
 import { SequenceWatch } from './sequence-watch.ts';
 import { NodeWatch } from './node-watch.ts';
-import type { News, Observer, ObserveRequest } from './observer.ts';
+import type { NodeEventFeed, Observer, ObserveRequest } from './observer.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { withOwnSignal } from './child-signal.ts';
 import type { NodeConnection, OpenConnection } from '../discovery/node-connection.ts';
@@ -68,7 +68,7 @@ export interface LiveObserver extends Observer {
   readonly kubernetes: KubernetesReader;
   /** The caching connection from the node's last full observation. Available once, and only right after that observation. */
   justRead(node: string): OpenConnection | undefined;
-  follow(nodes: readonly string[]): News;
+  follow(nodes: readonly string[]): NodeEventFeed;
   close(): void;
 }
 
@@ -77,7 +77,7 @@ export function createObserver(parts: ObserveParts): LiveObserver {
   const kubernetes = new KubernetesReader(parts.kubernetes, parts.kubernetesCredentials, parts.clock);
   const watch = new NodeWatch({ clock: parts.clock, sessionOf: (node) => reach.secureSessionOf(node) });
   const kubelets = new KubeletReader({ reach, kubernetes, clock: parts.clock });
-  const looks = new LatestLooks(parts.clock);
+  const looks = new RecentReads(parts.clock);
   const sequences = new SequenceWatch((node) => watch.tell(node));
   const reader: Reader = { parts, reach, kubernetes, kubelets, looks, sequences };
   return {
@@ -100,7 +100,7 @@ type Unreachable = Reached & { readonly kind: 'unreachable' };
 /** Allows for one lost SYN, resent after a second (RFC 6298), so that it is not mistaken for a firewall. */
 const PORT_PATIENCE_MS = 3_000;
 
-function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): News {
+function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
   const specs = reach.machines().filter((node) => nodes.includes(node.name));
   const heard = specs.map((node) => watch.follow(node));
   return {
@@ -119,7 +119,7 @@ interface Reader {
   readonly reach: Reach;
   readonly kubernetes: KubernetesReader;
   readonly kubelets: KubeletReader;
-  readonly looks: LatestLooks;
+  readonly looks: RecentReads;
   readonly sequences: SequenceWatch;
 }
 
@@ -137,7 +137,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
     Promise.all(specs.map((node) => limiter.run(() => observeFollowed(visit(node))))),
     Promise.all(specs.map((node) => limiter.run(() => observeMachine(visit(node))))),
   ]);
-  const nodes = await Promise.all(specs.map((spec, index) => observeAround(visit(spec), direct[index])));
+  const nodes = await Promise.all(specs.map((spec, index) => retryUnreachable(visit(spec), direct[index])));
   const kubernetes = request.kubernetes
     ? await observeKubernetes(reader, nodes, signal)
     : unread<KubernetesObservation>(NOT_ASKED);
@@ -153,7 +153,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
 }
 
 /** The observation so far, before a machine's Kubernetes facts are added. */
-interface SeenAround {
+interface PartialObservation {
   readonly seen: NodeObservation;
   readonly kubernetes: Fact<KubernetesObservation>;
   readonly startedAt: number;
@@ -162,7 +162,7 @@ interface SeenAround {
 /** Adds the machine's Node, and the facts that depend on it. */
 async function withNode(
   { reader, spec, request, signal }: Visit,
-  { seen, kubernetes, startedAt }: SeenAround,
+  { seen, kubernetes, startedAt }: PartialObservation,
 ): Promise<NodeObservation> {
   if (!request.facts.includes('kubernetesNode')) return seen;
   const reachedAt = seen.reached.kind === 'secure' ? seen.reached.address : undefined;
@@ -249,7 +249,7 @@ async function observeNode(visit: Visit): Promise<NodeObservation> {
   // Reuse the recent connection only if its session is still open.
   if (recent !== undefined && reader.reach.secureSessionOf(spec.name) !== undefined) return readThrough(visit, recent);
   const connection = await reader.reach.reach(spec.name, request.effort ?? 'quick', signal);
-  if (connection.kind === 'open') return lookThrough(visit, connection);
+  if (connection.kind === 'open') return readAndCache(visit, connection);
   return { node: spec.name, reached: connection.reached, facts: factsUnread(connection.reached.why) };
 }
 
@@ -267,16 +267,16 @@ async function observeMachine({ reader, spec, request, signal }: Visit): Promise
 }
 
 /** Retries an unreachable node through a reachable control plane. */
-async function observeAround(visit: Visit, seen: NodeObservation | undefined): Promise<NodeObservation> {
+async function retryUnreachable(visit: Visit, seen: NodeObservation | undefined): Promise<NodeObservation> {
   if (seen === undefined) return observeNode(visit);
   if (seen.reached.kind !== 'unreachable' || visit.request.effort !== 'thorough') return seen;
   const [connection, silent] = await Promise.all([
     // Going through a control plane would hide a wrong clock, which is a fault of the node and not of the network.
     seen.reached.why === CLOCKS_APART ? undefined : visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
-    lookAtPorts(visit, seen, seen.reached),
+    probePorts(visit, seen, seen.reached),
   ]);
   const found = connection ?? (await retrySlow(visit, silent.reached));
-  return found?.kind === 'open' ? lookThrough(visit, found) : silent;
+  return found?.kind === 'open' ? readAndCache(visit, found) : silent;
 }
 
 /** A timeout on an open port may only mean that the node or this computer is slow, so retry with longer timeouts. */
@@ -287,7 +287,7 @@ async function retrySlow({ reader, spec, signal }: Visit, reached: Reached): Pro
 }
 
 /** Probes the ports to tell a firewall from a powered-off machine or a missing route. */
-async function lookAtPorts(visit: Visit, seen: NodeObservation, reached: Unreachable): Promise<NodeObservation> {
+async function probePorts(visit: Visit, seen: NodeObservation, reached: Unreachable): Promise<NodeObservation> {
   const { reader, spec, signal } = visit;
   const places = [...new Set([...reader.reach.placesOf(spec.name), ...reached.tried])];
   const ports = await Promise.all(
@@ -302,7 +302,7 @@ async function lookAtPorts(visit: Visit, seen: NodeObservation, reached: Unreach
 }
 
 /** Reads the facts, and keeps the caching connection for callers that need more right afterwards. */
-async function lookThrough(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
+async function readAndCache(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
   const remembering = { ...connection, session: readOnce(connection.session) };
   const seen = await readThrough(visit, remembering);
   const { facts } = visit.request;

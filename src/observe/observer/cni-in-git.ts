@@ -4,7 +4,7 @@ import type { AddonSources } from '../../addons/sources.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, valueOf, type Observation } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
 /** Undefined if the cluster file names no repository, or in a simulation. */
 export type ReadCniInGit = (signal: AbortSignal) => Promise<CniInGit | undefined>;
@@ -23,9 +23,9 @@ export function createCniReader(
   return (signal) => (known ??= look(signal));
 }
 
-export function cniInGitLook(look: ReadCniInGit): FurtherLook {
+export function cniInGitPass(look: ReadCniInGit): ObservationPass {
   return async (seen, { request, signal }) => {
-    if (!isWhole(request) || hasCni(seen)) return seen;
+    if (!isFullObservation(request) || hasCni(seen)) return seen;
     try {
       const found = await look(signal);
       if (found === undefined) return seen;

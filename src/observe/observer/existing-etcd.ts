@@ -6,7 +6,7 @@ import type { KubernetesConnector, KubernetesCredentials, KubernetesSession } fr
 import type { Cluster } from '../../spec/model.ts';
 import { kubernetesNodeOf, observationOf } from '../facts/kubernetes.ts';
 import { read, type KubernetesObservation, type Observation } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 import type { PortProbe } from '../discovery/tcp-probe.ts';
 import { hasEtcd } from '../facts/node-state.ts';
 
@@ -22,9 +22,9 @@ export interface EndpointParts {
 /** A long timeout, used only if the port is open, so that a slow API server does not count as missing. */
 const ANSWER_MS = 10_000;
 
-export function endpointLook(parts: EndpointParts): FurtherLook {
+export function endpointPass(parts: EndpointParts): ObservationPass {
   return async (seen, { request, signal }) => {
-    return isWhole(request) && isWithoutEtcd(seen) ? lookAtEndpoint(parts, seen, signal) : seen;
+    return isFullObservation(request) && isWithoutEtcd(seen) ? observeEndpoint(parts, seen, signal) : seen;
   };
 }
 
@@ -32,7 +32,7 @@ function isWithoutEtcd({ nodes, kubernetes }: Observation): boolean {
   return kubernetes.kind === 'unread' && !nodes.some(hasEtcd);
 }
 
-async function lookAtEndpoint(parts: EndpointParts, seen: Observation, signal: AbortSignal): Promise<Observation> {
+async function observeEndpoint(parts: EndpointParts, seen: Observation, signal: AbortSignal): Promise<Observation> {
   const { cluster, probe } = parts;
   const { host, port } = cluster.endpoint;
   // Probe the port first, which is enough for a VIP that does not exist yet.

@@ -7,20 +7,20 @@ import type { Notes } from '../../store/notes.ts';
 import { read, valueOf, type NodeObservation } from '../facts/observation.ts';
 import { MARK_DIGITS, readApplied, type AppliedRecord } from '../machine-config/applied-settings.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
-import { isOfManifest } from '../machine-config/inert-differences.ts';
+import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { replacedEntries } from '../machine-config/replaced-entries.ts';
-import type { FurtherLook } from './further-looks.ts';
+import type { ObservationPass } from './further-looks.ts';
 import { readSentSettings, sentMark } from './sent-settings.ts';
 import { getRecord, RECORDS } from '../../kubernetes/records.ts';
-import { unlessNewer } from '../../base/format-version.ts';
+import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { map } from '../../kubernetes/objects.ts';
 
 /** Marks each such setting with its origin. If the record is unreadable, settings of unknown origin stay for now. */
-export function formerSettingsLook(prunes: boolean, notes?: Notes): FurtherLook {
+export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationPass {
   return async (seen, { observer, signal }) => {
-    if (!seen.nodes.some(hasMore)) return seen;
+    if (!seen.nodes.some(hasExtraSettings)) return seen;
     const session = observer.kubernetes.session();
-    const known = await (session && readRecord(session, signal).then((record) => ({ record }), unlessNewer));
+    const known = await (session && readRecord(session, signal).then((record) => ({ record }), rethrowIfNewerFormat));
     signal.throwIfAborted();
     const isRecorded = (node: NodeObservation): boolean =>
       known?.record?.applied.has(recordedName(node, known.record)) === true;
@@ -30,8 +30,9 @@ export function formerSettingsLook(prunes: boolean, notes?: Notes): FurtherLook 
         isDefault !== true && !isRecorded(node) && sent.has(sentMark(node.node, place.slice(0, MARK_DIGITS)));
       if (known === undefined && !prunes) return undecided(node, wasSent);
       const recorded = historyOf(node, known?.record);
-      const history = (difference: PlacedDifference): History => (wasSent(difference) ? MAY_GO : recorded(difference));
-      return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : MAY_GO) : history);
+      const history = (difference: PlacedDifference): History =>
+        wasSent(difference) ? REMOVABLE : recorded(difference);
+      return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : REMOVABLE) : history);
     });
     return { ...seen, nodes };
   };
@@ -41,7 +42,7 @@ function undecided(node: NodeObservation, wasSent: (difference: PlacedDifference
   const { config } = node.facts;
   if (config.kind === 'unread') return node;
   const differences = config.value.differences.map((one) =>
-    !isUnasked(one) ? one : wasSent(one) ? marked(one, MAY_GO) : { ...one, isUndecided: true as const },
+    !isUnasked(one) ? one : wasSent(one) ? marked(one, REMOVABLE) : { ...one, isUndecided: true as const },
   );
   return { ...node, facts: { ...node.facts, config: read({ ...config.value, differences }, config.source) } };
 }
@@ -52,10 +53,10 @@ type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
   readonly isPruned?: true;
 };
 
-export const MAY_GO: History = { mayGo: true };
+export const REMOVABLE: History = { mayGo: true };
 const PRUNED: History = { mayGo: true, isPruned: true };
 const FOUND: History = { wasFound: true };
-export const MADE_SINCE: History = {};
+export const ADDED_ON_NODE: History = {};
 
 /** Before a rename, the record has the node under its old hostname. */
 export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
@@ -74,10 +75,10 @@ export function historyOf(
     const former = formerPlaces.map((one) => one.slice(0, MARK_DIGITS));
     if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
     // Records of earlier Ichor releases have no `found` list.
-    if (isDefault === true) return applied === undefined ? FOUND : MADE_SINCE;
-    if (applied?.has(mark) === true) return MAY_GO;
-    if (former.length > 0 && former.every((one) => applied?.has(one) === true)) return MAY_GO;
-    return found === undefined ? FOUND : MADE_SINCE;
+    if (isDefault === true) return applied === undefined ? FOUND : ADDED_ON_NODE;
+    if (applied?.has(mark) === true) return REMOVABLE;
+    if (former.length > 0 && former.every((one) => applied?.has(one) === true)) return REMOVABLE;
+    return found === undefined ? FOUND : ADDED_ON_NODE;
   };
 }
 
@@ -91,7 +92,7 @@ export async function readRecord(
   return found === undefined ? undefined : readApplied(Object.fromEntries(entries));
 }
 
-function hasMore({ facts }: NodeObservation): boolean {
+function hasExtraSettings({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
   return config?.differences.some(isUnasked) === true || config?.unwantedStored !== undefined;
 }
@@ -107,7 +108,7 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
  */
 export function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
   const { isInert: _, ...counted } = difference;
-  const counts = history.wasFound !== true && isPruned !== true && isOfManifest(difference);
+  const counts = history.wasFound !== true && isPruned !== true && isInlineManifestChange(difference);
   return { ...(counts ? counted : difference), ...history };
 }
 
@@ -120,7 +121,7 @@ function withMarks(seen: NodeObservation, history: (difference: PlacedDifference
   );
   const differences = config.value.differences.map((difference) =>
     isUnasked(difference)
-      ? marked(difference, replaced.includes(difference) ? MAY_GO : history(difference))
+      ? marked(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
       : difference,
   );
   const { unwantedStored: stored } = config.value;

@@ -3,12 +3,12 @@ import type { Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 import type { ObserveRequest } from './observer.ts';
 
-export type FurtherLook = (
+export type ObservationPass = (
   seen: Observation,
   call: { readonly observer: LiveObserver; readonly request: ObserveRequest; readonly signal: AbortSignal },
 ) => Promise<Observation>;
 
-export function withLooks(observer: LiveObserver, looks: readonly FurtherLook[]): LiveObserver {
+export function withPasses(observer: LiveObserver, looks: readonly ObservationPass[]): LiveObserver {
   const observe: LiveObserver['observe'] = async (request, signal) => {
     let seen = await observer.observe(request, signal);
     for (const look of looks) seen = await look(seen, { observer, request, signal });
@@ -18,6 +18,6 @@ export function withLooks(observer: LiveObserver, looks: readonly FurtherLook[])
 }
 
 /** Whether this is a full observation, used for a plan. Polls during a wait are frequent, and read less. */
-export function isWhole({ kubernetes, effort }: ObserveRequest): boolean {
+export function isFullObservation({ kubernetes, effort }: ObserveRequest): boolean {
   return kubernetes && effort === 'thorough';
 }

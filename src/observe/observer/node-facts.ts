@@ -25,7 +25,7 @@ import {
   type ServiceObservation,
 } from '../facts/observation.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { shortly } from '../discovery/connect.ts';
+import { shortErrorText } from '../discovery/connect.ts';
 import type { NodeConnection } from '../discovery/node-connection.ts';
 import { fallbackFact } from '../facts/boot-fallback.ts';
 import { metaNetworkFact } from '../facts/meta-network.ts';
@@ -156,7 +156,7 @@ async function readInto<Name extends FactName>(
   try {
     facts[name] = await READERS[name](source);
   } catch (reason) {
-    facts[name] = unread(shortly(reason));
+    facts[name] = unread(shortErrorText(reason));
   }
 }
 

@@ -23,11 +23,11 @@ export interface Observer {
   /** A machine's errors and timeouts become part of the observation. Rejects only when aborted. */
   observe(request: ObserveRequest, signal: AbortSignal): Promise<Observation>;
   /** Subscribes to node events. If absent, waiting steps only poll. */
-  follow?(nodes: readonly string[]): News;
+  follow?(nodes: readonly string[]): NodeEventFeed;
 }
 
 /** Node events between two observations. They trigger an observation, and are never used as facts. */
-export interface News {
+export interface NodeEventFeed {
   /** True if every stage change will be reported, so polling can be slow. */
   readonly isComplete: boolean;
   /** Calls the listener at the next event from any of the nodes. Returns a function that unsubscribes. */

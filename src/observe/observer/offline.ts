@@ -4,17 +4,17 @@
  */
 import { optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import { ofRewritten, readConfig } from '../facts/config.ts';
+import { annotateRewritten, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
 import { isWithinPath, stepsOf, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { isOfManifest } from '../machine-config/inert-differences.ts';
+import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
 import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Reach } from '../discovery/node-sessions.ts';
-import { isUnasked, MADE_SINCE, marked, MAY_GO } from './former-settings.ts';
+import { isUnasked, ADDED_ON_NODE, marked, REMOVABLE } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
 /** The redacted configs of the reachable, configured nodes, keyed by name. */
@@ -56,7 +56,7 @@ export interface OfflineParts {
 }
 
 /** The same observation, with the differences from the configs that are wanted now. */
-export async function comparedAnew(
+export async function recompareConfigs(
   observation: Observation,
   configs: SeenConfigs,
   parts: OfflineParts,
@@ -83,8 +83,8 @@ async function withConfig(
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
   // Redacted manifests all look alike. A change in their number counts, unless the node's manifests already differed only in text.
-  const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isOfManifest(one));
-  const all = newer === undefined ? found.differences : ofRewritten(found.differences, running, (place) => place);
+  const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isInlineManifestChange(one));
+  const all = newer === undefined ? found.differences : annotateRewritten(found.differences, running, (place) => place);
   const differences = all.map(({ formerPlaces = [], ...difference }) => {
     const same = earlier.filter(
       (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isAt(place, one)),
@@ -92,11 +92,11 @@ async function withConfig(
     // Only the cluster knows what the node had before the file existed.
     if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
-    if (difference.change !== 'removed') return countsManifests ? marked(difference, MADE_SINCE) : difference;
+    if (difference.change !== 'removed') return countsManifests ? marked(difference, ADDED_ON_NODE) : difference;
     // Settings that the old file also lacked were added by somebody else.
     const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
-    if (foreign.length === 0) return marked(difference, MAY_GO);
-    return foreign.some(({ isInert }) => isInert !== true) ? marked(difference, MADE_SINCE) : difference;
+    if (foreign.length === 0) return marked(difference, REMOVABLE);
+    return foreign.some(({ isInert }) => isInert !== true) ? marked(difference, ADDED_ON_NODE) : difference;
   });
   return {
     ...seen,

@@ -7,7 +7,7 @@ import { optional } from '../../base/record.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { TALOS_API_PORT, type TalosNodeSession } from '../../talos-api/port.ts';
-import { meet, meetThrough, type Meeting } from '../discovery/connect.ts';
+import { connectToMachine, connectViaControlPlane, type ConnectResult } from '../discovery/connect.ts';
 import type { Reach, ReachParts } from '../discovery/node-sessions.ts';
 import { readEtcd } from '../facts/etcd.ts';
 import { compareIdentity } from '../facts/identity.ts';
@@ -20,7 +20,7 @@ import {
   type Observation,
   type OtherMachine,
 } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
 interface Search extends ReachParts, Pick<EndpointParts, 'secretsMade'> {
@@ -28,9 +28,9 @@ interface Search extends ReachParts, Pick<EndpointParts, 'secretsMade'> {
   readonly signal: AbortSignal;
 }
 
-export function otherMachinesLook(parts: Omit<Search, 'reach' | 'signal'>): FurtherLook {
+export function otherMachinesPass(parts: Omit<Search, 'reach' | 'signal'>): ObservationPass {
   return async (seen, { observer, request, signal }) => {
-    if (!isWhole(request)) return seen;
+    if (!isFullObservation(request)) return seen;
     const search = { ...parts, reach: observer.reach, signal };
     const others = [
       ...(await unaskedMembers(seen, search)),
@@ -54,7 +54,7 @@ async function unaskedMembers({ nodes }: Observation, search: Search): Promise<r
   const via = { node: voter.node, host: voter.reached.address, port: TALOS_API_PORT };
   const find = async ({ id, hostname: name, peerUrls }: EtcdMember): Promise<readonly OtherMachine[]> => {
     for (const address of peerUrls.map(hostOfUrl)) {
-      const meeting = await meetThrough({ connector, credentials, name, address }, via, signal);
+      const meeting = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
       const machine = meeting.kind === 'closed' ? undefined : await describe(meeting, signal);
       // An etcd that does not report its id may be this member.
       if (machine?.etcd?.kind === 'silent' || (machine?.etcd?.kind === 'member' && machine.etcd.self.id === id))
@@ -99,7 +99,7 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   // Connect only if there is a reason: a new cluster's addresses are all unused, and each attempt would take seconds.
   const isSuspect = search.at?.has(name) === true || search.reach.hasSeenConfigAt(address);
   if (reached.kind !== 'mistaken' && !(reached.kind === 'maintenance' && isSuspect)) return [];
-  const meeting = await meet({ connector, credentials, name, address }, signal);
+  const meeting = await connectToMachine({ connector, credentials, name, address }, signal);
   if (meeting.kind === 'closed') return [];
   if (meeting.mode === 'secure' && compareIdentity(spec, meeting.identity).kind === 'other')
     return [{ ...(await describe(meeting, signal)), placeOf: name }];
@@ -108,7 +108,7 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
 }
 
 /** Closes the session. */
-async function describe(met: Meeting & { readonly kind: 'met' }, signal: AbortSignal): Promise<OtherMachine> {
+async function describe(met: ConnectResult & { readonly kind: 'met' }, signal: AbortSignal): Promise<OtherMachine> {
   const etcd = await askForEtcd(met.session, signal).finally(() => met.session.close());
   return { address: met.address, ...optional('hostname', met.identity.hostname), etcd };
 }

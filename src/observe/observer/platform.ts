@@ -4,7 +4,7 @@ import { isOwnObject, readLiveAddon, type LiveAddon } from '../../addons/live-ad
 import { foreignAddon, observeAddon, runningAddon } from '../../addons/observe.ts';
 import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { messageOf } from '../../base/errors.ts';
-import { unlessNewer } from '../../base/format-version.ts';
+import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
 import { listWorkloads, runningProducts } from '../../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../../kubernetes/addons/owner.ts';
@@ -12,7 +12,7 @@ import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
 export interface PlatformParts {
   readonly cluster: Cluster;
@@ -21,27 +21,27 @@ export interface PlatformParts {
   isAdopted(addon: string): boolean;
 }
 
-export function platformLook(parts: PlatformParts): FurtherLook {
+export function platformPass(parts: PlatformParts): ObservationPass {
   return async (seen, { observer, request, signal }) => {
-    if (request.platform !== true && !isWhole(request)) return seen;
+    if (request.platform !== true && !isFullObservation(request)) return seen;
     if (seen.kubernetes.kind === 'unread') return { ...seen, platform: unread(seen.kubernetes.why) };
     const look = async (): Promise<Fact<PlatformObservation>> => {
       const session = observer.kubernetes.session();
       if (session === undefined) return unread('no API server has answered yet');
       try {
         return read(
-          await readPlatform(parts, session, isWhole(request), signal),
+          await readPlatform(parts, session, isFullObservation(request), signal),
           `Kubernetes API at ${session.target.host}`,
         );
       } catch (reason) {
         signal.throwIfAborted();
-        unlessNewer(reason);
+        rethrowIfNewerFormat(reason);
         return unread(messageOf(reason));
       }
     };
     const first = await look();
     // Retry once, so that a transient failure does not put installed add-ons into the plan.
-    return { ...seen, platform: first.kind === 'unread' && isWhole(request) ? await look() : first };
+    return { ...seen, platform: first.kind === 'unread' && isFullObservation(request) ? await look() : first };
   };
 }
 

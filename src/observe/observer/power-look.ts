@@ -3,16 +3,16 @@ import { messageOf } from '../../base/errors.ts';
 import type { PowerOf } from '../../providers/power/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type NodeObservation } from '../facts/observation.ts';
-import type { FurtherLook } from './further-looks.ts';
+import type { ObservationPass } from './further-looks.ts';
 import { ALL_FACTS } from './node-facts.ts';
 
-export function powerLook({
+export function powerObservationPass({
   cluster,
   powerOf,
 }: {
   readonly cluster: Cluster;
   readonly powerOf?: PowerOf;
-}): FurtherLook {
+}): ObservationPass {
   return async (observation, { request: { facts, others }, signal }) => {
     if (powerOf === undefined || !facts.includes('power')) return observation;
     const withPower = async (seen: NodeObservation): Promise<NodeObservation> => {

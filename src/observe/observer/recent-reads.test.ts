@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createManualClock } from '../../../test/support/manual-clock.ts';
 import { sessionOver } from '../../../test/support/router-session.ts';
-import { LatestLooks } from './recent-reads.ts';
+import { RecentReads } from './recent-reads.ts';
 import type { OpenConnection } from '../discovery/node-connection.ts';
 
 const connection: OpenConnection = {
@@ -15,7 +15,7 @@ const connection: OpenConnection = {
 
 test('a look answers for half a second, for any caller', async () => {
   const clock = createManualClock();
-  const looks = new LatestLooks(clock);
+  const looks = new RecentReads(clock);
 
   looks.keep('cp-1', { connection, isWhole: false });
 
@@ -30,7 +30,7 @@ test('a look answers for half a second, for any caller', async () => {
 
 test('a whole look is given out once, and not when it has grown old', async () => {
   const clock = createManualClock();
-  const looks = new LatestLooks(clock);
+  const looks = new RecentReads(clock);
 
   looks.keep('cp-1', { connection, isWhole: false });
   expect(looks.takeWhole('cp-1')).toBeUndefined();
@@ -44,7 +44,7 @@ test('a whole look is given out once, and not when it has grown old', async () =
 
 test('a look at a large cluster that takes longer is as good at its end as that of a small one', async () => {
   const clock = createManualClock();
-  const looks = new LatestLooks(clock);
+  const looks = new RecentReads(clock);
   looks.keep('before', { connection, isWhole: true });
   await clock.advance(1);
   const startedAt = clock.now();

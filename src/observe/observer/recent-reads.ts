@@ -2,7 +2,7 @@
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { OpenConnection } from '../discovery/node-connection.ts';
 
-interface Look {
+interface NodeRead {
   /** A connection whose session caches the answers so far, and asks the node for the rest. */
   readonly connection: OpenConnection;
   /** Every fact was asked for. */
@@ -14,12 +14,12 @@ const SAME_MOMENT_MS = 500;
 /** How long health checks can reuse a full observation. Counted from its end, since it may take long itself. */
 const JUST_NOW_MS = 5_000;
 
-interface Kept extends Look {
+interface Kept extends NodeRead {
   readonly at: number;
   readonly goodUntil: number;
 }
 
-export class LatestLooks {
+export class RecentReads {
   readonly #clock: Clock;
   readonly #looks = new Map<string, Kept>();
 
@@ -27,7 +27,7 @@ export class LatestLooks {
     this.#clock = clock;
   }
 
-  keep(node: string, look: Look): void {
+  keep(node: string, look: NodeRead): void {
     const at = monotonic(this.#clock);
     this.#looks.set(node, { ...look, at, goodUntil: at + JUST_NOW_MS });
   }

@@ -9,11 +9,11 @@ import { fieldsOf, listField, optional, textField } from '../../base/record.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { read, unread, type Fact, type RemovedObjects } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
-export function removedObjectsLook(cluster: Cluster): FurtherLook {
+export function removedObjectsPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {
-    if (!isWhole(request) || seen.kubernetes.kind === 'unread') return seen;
+    if (!isFullObservation(request) || seen.kubernetes.kind === 'unread') return seen;
     const resources = removedResources(seen.kubernetes.value.version, cluster.kubernetes);
     if (resources.length === 0) return seen;
     return { ...seen, removedObjects: await readRemovedObjects(observer.kubernetes.session(), resources, signal) };

@@ -5,20 +5,20 @@
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { etcdClusters } from '../facts/etcd-clusters.ts';
 import type { NodeObservation, ServedCluster } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
 const ANSWER_MS = 5_000;
 /** Ask the endpoint several times, since a load balancer may spread connections over both clusters. */
-const ENDPOINT_LOOKS = 4;
+const ENDPOINT_SAMPLES = 4;
 
-export function separateEtcdsLook(parts: EndpointParts): FurtherLook {
+export function separateEtcdsPass(parts: EndpointParts): ObservationPass {
   return async (seen, { request, signal }) => {
-    const clusters = isWhole(request) ? etcdClusters(seen.nodes) : [];
+    const clusters = isFullObservation(request) ? etcdClusters(seen.nodes) : [];
     if (clusters.length < 2) return seen;
     const { host, port } = parts.cluster.endpoint;
     const served = await Promise.all([
-      ...Array.from({ length: ENDPOINT_LOOKS }, () => look(parts, { host, port }, signal)),
+      ...Array.from({ length: ENDPOINT_SAMPLES }, () => readServedCluster(parts, { host, port }, signal)),
       ...clusters.map((nodes) => servedBy(parts, nodes, signal)),
     ]);
     return { ...seen, served: served.filter((one) => one !== undefined) };
@@ -32,13 +32,13 @@ async function servedBy(
 ): Promise<ServedCluster | undefined> {
   for (const { node, reached } of nodes) {
     if (reached.kind !== 'secure') continue;
-    const served = await look(parts, { host: reached.address, port: KUBERNETES_API_PORT }, signal);
+    const served = await readServedCluster(parts, { host: reached.address, port: KUBERNETES_API_PORT }, signal);
     if (served !== undefined) return { ...served, by: node };
   }
   return undefined;
 }
 
-async function look(
+async function readServedCluster(
   { kubernetes, kubernetesCredentials }: EndpointParts,
   target: { readonly host: string; readonly port: number },
   signal: AbortSignal,

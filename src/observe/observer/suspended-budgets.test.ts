@@ -4,8 +4,8 @@ import { suspendBudget } from '../../kubernetes/drain/suspend.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { read, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
-import { withLooks } from './further-looks.ts';
-import { suspendedBudgetsLook } from './suspended-budgets.ts';
+import { withPasses } from './further-looks.ts';
+import { suspendedBudgetsPass } from './suspended-budgets.ts';
 
 test('a budget that is out does not seem to be put back while the API server does not answer', async () => {
   const { observe, silence } = await clusterWithoutBudget();
@@ -55,7 +55,7 @@ async function clusterWithoutBudget() {
     observe: async () => seen,
     kubernetes: { session: () => ({ ...EMPTY_KUBERNETES, objects }) },
   } as unknown as LiveObserver;
-  const { observe } = withLooks(observer, [suspendedBudgetsLook()]);
+  const { observe } = withPasses(observer, [suspendedBudgetsPass()]);
   const { signal } = new AbortController();
   await suspendBudget(objects, { namespace: 'shop', name: 'web' }, 'run 1', {});
   return {

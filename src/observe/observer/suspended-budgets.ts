@@ -2,7 +2,7 @@
 import { suspendedBudgets, type SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import { pausedGitOps, type PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { Observation } from '../facts/observation.ts';
-import { isWhole, type FurtherLook } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './further-looks.ts';
 
 type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
 
@@ -10,13 +10,13 @@ type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
  * Reads the leftovers in each full observation, and then for as long as any remain. If a read fails, the last result is kept, or they would
  * appear restored.
  */
-export function suspendedBudgetsLook(): FurtherLook {
+export function suspendedBudgetsPass(): ObservationPass {
   let left: Leftovers = {};
   /** Stays true until a read succeeds, since the API server may not answer at first. */
   let isOwed = false;
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();
-    isOwed ||= isWhole(request);
+    isOwed ||= isFullObservation(request);
     const isAsked = isOwed || Object.keys(left).length > 0;
     if (seen.kubernetes.kind === 'unread' || session === undefined || !isAsked) return seen;
     const found = await Promise.all([

@@ -1,7 +1,7 @@
 /** Runs one probe against one node, through its Talos API or its Node object. */
 import { assertNever, messageOf } from '../../base/errors.ts';
 import { describeProbe, type NodeProbe } from '../../catalog/probes/probe.ts';
-import type { ConfigMap, KubernetesNode, ObjectPlace } from '../../kubernetes/port.ts';
+import type { ConfigMap, KubernetesNode, NamespacedName } from '../../kubernetes/port.ts';
 import { isInside } from '../../spec/ip.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
@@ -16,7 +16,7 @@ export interface AskedNode {
   /** The Node object, or the reason why there is none. */
   kubernetesNode(): Promise<KubernetesNode | string>;
   /** Reads a ConfigMap. Rejects if Kubernetes does not answer. */
-  configMap(place: ObjectPlace): Promise<ConfigMap | undefined>;
+  configMap(place: NamespacedName): Promise<ConfigMap | undefined>;
 }
 
 /** A failed call becomes a failing answer with the reason. */

@@ -10,24 +10,24 @@ import type { NodeReader } from './node-reader.ts';
 const MERGED = '/etc/cri/conf.d/cri.toml';
 
 /** The gate's first unmet condition. Undefined if the gate is open. */
-async function shutBy(gate: FeatureGate, reader: NodeReader): Promise<GateCondition | undefined> {
+async function firstUnmetCondition(gate: FeatureGate, reader: NodeReader): Promise<GateCondition | undefined> {
   for (const condition of gate.until) if (!(await isMet(condition, reader))) return condition;
   return undefined;
 }
 
 /** Whether the node meets the conditions of all gates. */
 export async function areOpen(gates: readonly FeatureGate[], reader: NodeReader): Promise<boolean> {
-  for (const gate of gates) if ((await shutBy(gate, reader)) !== undefined) return false;
+  for (const gate of gates) if ((await firstUnmetCondition(gate, reader)) !== undefined) return false;
   return true;
 }
 
 export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<ProbeAnswer> {
-  const [missing, isThere] = await Promise.all([shutBy(gate, reader), hasText(reader, MERGED, gate.part)]);
+  const [missing, isThere] = await Promise.all([firstUnmetCondition(gate, reader), hasText(reader, MERGED, gate.part)]);
   if (missing === undefined)
     return isThere
       ? holds(`${gate.what} is on the node, with all that it needs`)
       : waits(`${gate.what} can be given to the node now, all that it needs is there: \`ichor apply\` does it`);
-  const why = `${notSo(missing)}: ${missing.todo}`;
+  const why = `${unmetText(missing)}: ${missing.todo}`;
   return isThere
     ? fails(`${gate.what} is on the node without what it needs: ${why}`)
     : waits(`${gate.what} is held back: ${why}`);
@@ -43,6 +43,6 @@ async function hasText(reader: NodeReader, path: string, text: string): Promise<
   return new TextDecoder().decode(await reader.session.readFile(path, reader.options)).includes(text);
 }
 
-function notSo({ path, lacks }: GateCondition): string {
+function unmetText({ path, lacks }: GateCondition): string {
   return lacks === undefined ? `${path} is not there` : `${path} names ${lacks}`;
 }

@@ -28,8 +28,15 @@ type Asked = Omit<TestedNode, 'name'>;
 const PASSED: TestResult = { kind: 'passed' };
 
 /** One result for each thing that the tried config changes, up to the first that fails. */
-export async function testWaysOut(node: TestedNode, held: HeldConfigs, now: number): Promise<readonly TestResult[]> {
-  const [before, after] = [waysOutOf(held.persistent?.text ?? held.active.text), waysOutOf(held.active.text)];
+export async function testOutboundNetwork(
+  node: TestedNode,
+  held: HeldConfigs,
+  now: number,
+): Promise<readonly TestResult[]> {
+  const [before, after] = [
+    gatewaysAndResolvers(held.persistent?.text ?? held.active.text),
+    gatewaysAndResolvers(held.active.text),
+  ];
   const tests = [
     ...after.gateways.filter((one) => !before.gateways.includes(one)).map((one) => () => testGateway(node, one)),
     ...(after.resolvers.join() === before.resolvers.join() ? [] : [() => testResolvers(node, after.resolvers, now)]),
@@ -40,7 +47,7 @@ export async function testWaysOut(node: TestedNode, held: HeldConfigs, now: numb
   return results;
 }
 
-export function waysOutOf(config: string): Readonly<Record<'gateways' | 'resolvers', readonly string[]>> {
+export function gatewaysAndResolvers(config: string): Readonly<Record<'gateways' | 'resolvers', readonly string[]>> {
   const { links, nameservers } = effectiveConfig(configValues(config) ?? []);
   const gateways = links.flatMap(({ routes }) =>
     routes.flatMap(({ network = '/0', gateway = '' }) => (network.endsWith('/0') && gateway !== '' ? gateway : [])),
@@ -102,7 +109,7 @@ async function testTime(node: TestedNode): Promise<TestResult> {
 /** Undefined if one of the servers answers the node. */
 export async function whyNoTimeServer(node: TestedNode, servers: readonly string[]): Promise<string | undefined> {
   let why = 'it knows none';
-  for (const server of servers.slice(0, MOST_SERVERS)) {
+  for (const server of servers.slice(0, MAX_SERVERS)) {
     const silence = await whyNoTime(node, server);
     if (silence === undefined) return undefined;
     why = `${server}: ${silence}`;
@@ -111,7 +118,7 @@ export async function whyNoTimeServer(node: TestedNode, servers: readonly string
 }
 
 /** Each dead server takes 5 s to time out, while the try-mode timer keeps running. */
-const MOST_SERVERS = 3;
+const MAX_SERVERS = 3;
 
 /** The node's error for a time query, if any. Rejects if the call does not reach the node. */
 async function whyNoTime({ session, options }: Asked, server: string): Promise<string | undefined> {

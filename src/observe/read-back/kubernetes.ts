@@ -2,7 +2,7 @@
  * Read-backs of a node's Kubernetes and cluster settings. They read the config that Talos derives for each component; Talos restarts the
  * component when that changes.
  */
-import { mapAt, textAt, textsAt, valueAt, type Words } from '../../talos/effective/words.ts';
+import { mapAt, textAt, textsAt, valueAt, type ConfigRecord } from '../../talos/effective/words.ts';
 import { canonicalCidr } from './links.ts';
 import {
   expectSwitch,
@@ -151,7 +151,7 @@ export const taints: ReadBack = {
   }),
 };
 
-function nodeKeys(word: string, type: LiveType, keys: Words): readonly Expectation[] {
+function nodeKeys(word: string, type: LiveType, keys: ConfigRecord): readonly Expectation[] {
   return Object.entries(keys).flatMap(([key, wanted]): readonly Expectation[] =>
     typeof wanted === 'string'
       ? [{ setting: `${word} ${key}`, wanted, running: (live) => textAt(specOf(live, type, key), 'value') }]

@@ -18,7 +18,7 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
         hint: 'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
       },
     ];
-  return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', ...alarmWords(alarm) }));
+  return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', ...describeAlarm(alarm) }));
 }
 
 /** Undefined if etcd is not running or does not answer. Every etcd call hangs until the service runs. */
@@ -41,7 +41,7 @@ export function isLeaderless({ leaderId, isLearner }: EtcdMemberStatus): boolean
   return leaderId === 0n && !isLearner;
 }
 
-export function alarmWords(alarm: EtcdAlarmName): Pick<NodeProblem, 'message' | 'hint'> {
+export function describeAlarm(alarm: EtcdAlarmName): Pick<NodeProblem, 'message' | 'hint'> {
   return alarm === 'NOSPACE'
     ? {
         message: 'etcd has the alarm NOSPACE: its database is over its quota, and the cluster takes no writes',

@@ -11,7 +11,7 @@ import type { DeviceAccess, HttpReply, Login } from './wire.ts';
 
 /** BMCs are slow. Reads get a shorter timeout, since `status` waits for them. */
 export const READ_MS = 15_000;
-export const ORDER_MS = 60_000;
+export const COMMAND_TIMEOUT_MS = 60_000;
 
 export interface HttpCall {
   readonly method?: string;
@@ -110,7 +110,7 @@ export function createHttpDevice(
       scheme === 'none' ? undefined : login(),
       device.isTls ? trust() : undefined,
     ]);
-    const ms = timeoutMs ?? (method === 'GET' ? READ_MS : ORDER_MS);
+    const ms = timeoutMs ?? (method === 'GET' ? READ_MS : COMMAND_TIMEOUT_MS);
     const attempt = (authorization: string | undefined): Promise<HttpReply> => {
       const all = { ...headers, ...optional('authorization', authorization) };
       const request = { host: device.host, port: device.port, tls, method, path, body, headers: all };
@@ -118,7 +118,7 @@ export function createHttpDevice(
     };
     let reply = await attempt(scheme === 'basic' && user !== undefined ? basic(user) : undefined);
     if (reply.status === 401 && scheme === 'challenge' && user !== undefined)
-      reply = await attempt(answer(reply.headers['www-authenticate'] ?? '', user, `${method}:${path}`, path));
+      reply = await attempt(answerChallenge(reply.headers['www-authenticate'] ?? '', user, `${method}:${path}`, path));
     if (reply.status === 401) throw refusedLogin(kind, label);
     return reply;
   };
@@ -142,7 +142,7 @@ function basic({ username, password }: Login): string {
 }
 
 /** RFC 7616: Intel AMT asks for MD5, and Shelly for SHA-256. */
-function answer(challenge: string, user: Login, call: string, uri: string): string {
+function answerChallenge(challenge: string, user: Login, call: string, uri: string): string {
   if (!/^digest/i.test(challenge)) return basic(user);
   const field = (name: string): string | undefined => {
     const [, inQuotes, bare] = new RegExp(String.raw`\b${name}=(?:"([^"]*)"|([^\s,]*))`, 'i').exec(challenge) ?? [];

@@ -1,7 +1,7 @@
 /** A BMC's virtual media. Vendors differ in the drive's location and the insert parameters, so the variants are tried, the most common first. */
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import { eventually, ORDER_MS } from './device.ts';
+import { eventually, COMMAND_TIMEOUT_MS } from './device.ts';
 import { isAccepted, linkOf, type RedfishClient, type Resource } from './redfish-client.ts';
 import type { HttpReply } from './wire.ts';
 
@@ -62,7 +62,7 @@ async function awaitDrive(
     now = await client.get(drive.path, signal);
     return (now.fields['Inserted'] === true) === isInserted;
   };
-  if (await eventually(clock, ORDER_MS, signal, isSo)) return now;
+  if (await eventually(clock, COMMAND_TIMEOUT_MS, signal, isSo)) return now;
   throw client.error(
     'failed',
     isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',

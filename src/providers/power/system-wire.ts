@@ -13,16 +13,16 @@ import { socketKey } from '../../base/world.ts';
 import { isInside } from '../../spec/ip.ts';
 import type { HttpReply, HttpRequest, PowerWire, ProgramResult } from './wire.ts';
 
-export interface ProgramPlace {
+export interface ProgramEnvironment {
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
 /** The response size limit, far above any real device's response. */
-const LONGEST_ANSWER = 4 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 const WAKE_PORT = 9;
 
-export function createSystemWire(place: ProgramPlace): PowerWire {
+export function createSystemWire(place: ProgramEnvironment): PowerWire {
   return {
     http,
     broadcast,
@@ -36,7 +36,7 @@ async function http(request: HttpRequest, signal: AbortSignal): Promise<HttpRepl
   const authority = socketKey(host, port).replace(tls === undefined ? /:80$/ : /:443$/, '');
   const client = new HttpClient({ authority, connect: (attempt) => connect(request, attempt) });
   // PiKVM reports a download line by line, and only the end matters.
-  const response = await client.send({ method, path, headers, body, keptBytes: LONGEST_ANSWER }, signal);
+  const response = await client.send({ method, path, headers, body, keptBytes: MAX_RESPONSE_BYTES }, signal);
   return { status: response.status, headers: response.headers, body: response.body.toString() };
 }
 
@@ -62,11 +62,11 @@ function refusal(shown: string, why = 'its certificate does not have the `finger
 
 function run(
   [program = '', ...args]: readonly string[],
-  place: ProgramPlace,
+  place: ProgramEnvironment,
   signal: AbortSignal,
 ): Promise<ProgramResult> {
   return new Promise((resolve, reject) => {
-    const options = { ...place, signal, killSignal: 'SIGKILL', maxBuffer: LONGEST_ANSWER } as const;
+    const options = { ...place, signal, killSignal: 'SIGKILL', maxBuffer: MAX_RESPONSE_BYTES } as const;
     const child = execFile(program, args, options, (failure, stdout, stderr) => {
       if (signal.aborted) reject(signal.reason);
       else if (typeof failure?.code === 'string')

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/system.ts';
 import type { ProxmoxSession, Volume } from './port.ts';
 import { followTask } from './tasks.ts';
 
-export interface ImageWish {
+export interface ImageRequest {
   readonly host: string;
   readonly content: 'iso' | 'import';
   readonly storage: string;
@@ -20,7 +20,7 @@ const LEAST_BYTES = 50_000_000;
 /** The volume's id, `local:iso/ichor-….iso`. */
 export async function provideImage(
   parts: { readonly session: ProxmoxSession; readonly clock: Clock; readonly report: (message: string) => void },
-  wish: ImageWish,
+  wish: ImageRequest,
   signal: AbortSignal,
 ): Promise<string> {
   const { session, clock, report } = parts;
@@ -60,7 +60,7 @@ function imageName(url: string): string {
 /** The size that the factory reports for the image; if it reports none, the least size of any image. */
 async function sizeOf(
   { session, report }: { readonly session: ProxmoxSession; readonly report: (message: string) => void },
-  { host, url }: ImageWish,
+  { host, url }: ImageRequest,
   signal: AbortSignal,
 ): Promise<number> {
   try {

@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { editedOptions, type HardwareEdit } from './hardware.ts';
-import { read, type Reading, type Work } from './look.ts';
+import { read, type Reading, type VmContext } from './look.ts';
 import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 
@@ -10,12 +10,16 @@ import { followTask } from './tasks.ts';
 const TASK_MS = 10 * 60_000;
 const POLL_MS = 2_000;
 
-export async function follow({ session, clock, signal }: Work, what: string, task: TaskId | undefined): Promise<void> {
+export async function follow(
+  { session, clock, signal }: VmContext,
+  what: string,
+  task: TaskId | undefined,
+): Promise<void> {
   if (task !== undefined) await followTask({ session, clock, what, deadlineMs: TASK_MS }, task, signal);
 }
 
 /** Succeeds if the VM runs already. */
-export async function start(work: Work, host: string): Promise<void> {
+export async function start(work: VmContext, host: string): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`${host} switches the virtual machine ${vmid} on`);
   try {
@@ -28,7 +32,7 @@ export async function start(work: Work, host: string): Promise<void> {
 }
 
 /** `isGraceful`: the guest is asked to shut down. */
-export async function stop(work: Work, host: string, isGraceful = false): Promise<void> {
+export async function stop(work: VmContext, host: string, isGraceful = false): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`${host} ${isGraceful ? 'shuts down' : 'stops'} VM ${vmid}`);
   const task = await (isGraceful
@@ -39,7 +43,7 @@ export async function stop(work: Work, host: string, isGraceful = false): Promis
 }
 
 /** Under HA a task only files a request, and HA may start the VM on another host. */
-export async function awaitPower(work: Work, host: string, isRunning: boolean): Promise<void> {
+export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
   const end = monotonic(clock) + TASK_MS;
   while ((await readAgain(work)).machine.isRunning !== isRunning) {
@@ -55,7 +59,7 @@ export async function awaitPower(work: Work, host: string, isRunning: boolean): 
   }
 }
 
-export async function readAgain(work: Work): Promise<Reading> {
+export async function readAgain(work: VmContext): Promise<Reading> {
   const found = await read(work);
   if (typeof found !== 'string') return found;
   throw new IchorError(
@@ -67,7 +71,11 @@ export async function readAgain(work: Work): Promise<Reading> {
   );
 }
 
-export async function update(work: Work, { host, digest }: Reading, change: Omit<VmUpdate, 'digest'>): Promise<void> {
+export async function update(
+  work: VmContext,
+  { host, digest }: Reading,
+  change: Omit<VmUpdate, 'digest'>,
+): Promise<void> {
   const { session, vmid, signal } = work;
   await follow(
     work,
@@ -77,7 +85,11 @@ export async function update(work: Work, { host, digest }: Reading, change: Omit
 }
 
 /** Applies the edits that `isChosen` accepts, and resolves with the updated VM. */
-export async function edit(work: Work, reading: Reading, isChosen: (edit: HardwareEdit) => boolean): Promise<Reading> {
+export async function edit(
+  work: VmContext,
+  reading: Reading,
+  isChosen: (edit: HardwareEdit) => boolean,
+): Promise<Reading> {
   const { session, vmid, signal } = work;
   const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));
   if (edits.length === 0) return reading;

@@ -4,9 +4,9 @@ import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import { ownedVolumes } from './disks.ts';
-import { refuseOther, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
-import type { Reading, Work } from './look.ts';
-import { ACCEPTED, editAndStart, restore, whileLocked, type Making } from './make.ts';
+import { refuseIfChanged, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
+import type { Reading, VmContext } from './look.ts';
+import { ACCEPTED, editAndStart, restore, retryIfLocked, type VmOutcome } from './make.ts';
 import { withMark } from './marker.ts';
 
 type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
@@ -14,15 +14,15 @@ type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
 /** Only differences with these keys are applied; the others may still need consent. */
 export type PlannedChange = PlannedVm & { keys: readonly string[] };
 
-async function readSame(work: Work, planned: VmIdentity): Promise<Reading> {
+async function readSame(work: VmContext, planned: VmIdentity): Promise<Reading> {
   const reading = await readAgain(work);
-  refuseOther(work, whyNotSame(reading.machine, planned));
+  refuseIfChanged(work, whyNotSame(reading.machine, planned));
   return reading;
 }
 
-export async function changeLive(work: Work, planned: PlannedChange): Promise<Making> {
+export async function changeLive(work: VmContext, planned: PlannedChange): Promise<VmOutcome> {
   const reading = await readSame(work, planned);
-  const locked = whileLocked(reading);
+  const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
   await checkDevices(work, reading);
   await edit(work, reading, ({ key, change }) => change === 'live' && planned.keys.includes(key));
@@ -31,12 +31,12 @@ export async function changeLive(work: Work, planned: PlannedChange): Promise<Ma
 
 /** Changes the network cards, and changes them back unless `isReachable` finds the node on the new network. */
 export async function changeNetwork(
-  work: Work,
+  work: VmContext,
   planned: VmIdentity,
   isReachable: () => Promise<boolean>,
-): Promise<Making> {
+): Promise<VmOutcome> {
   const before = await readSame(work, planned);
-  const locked = whileLocked(before);
+  const locked = retryIfLocked(before);
   if (locked !== undefined) return locked;
   const edits = before.edits.filter(({ change }) => change === 'network');
   const undo = (): Promise<void> =>
@@ -73,38 +73,41 @@ export interface Guest {
 }
 
 /** Stops the VM, changes it and starts it. Nothing is written while it runs: a pending value would take effect at any later start. */
-export async function changeCold(work: Work, planned: PlannedChange, guest: Guest): Promise<Making> {
+export async function changeCold(work: VmContext, planned: PlannedChange, guest: Guest): Promise<VmOutcome> {
   const first = await readSame(work, planned);
   if (first.machine.isRunning) {
     await checkDevices(work, first);
-    const why = whileLocked(first) ?? (await guest.clear());
+    const why = retryIfLocked(first) ?? (await guest.clear());
     if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
     const { machine, host } = await readAgain(work);
     // An earlier step of the plan may have added the data disks of the file.
     const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
-    refuseOther(work, whyNotPlanned(machine, { ...planned, volumes: [...planned.volumes, ...ownedVolumes(added)] }));
+    refuseIfChanged(
+      work,
+      whyNotPlanned(machine, { ...planned, volumes: [...planned.volumes, ...ownedVolumes(added)] }),
+    );
     // HA would restart a VM that powers itself off.
     if (machine.isHaManaged === true) await stop(work, host, true);
     else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
   }
   const stopped = await readSame(work, planned);
-  const locked = whileLocked(stopped);
+  const locked = retryIfLocked(stopped);
   if (locked === undefined) await editAndStart(work, stopped, ({ key }) => planned.keys.includes(key));
   return locked ?? ACCEPTED;
 }
 
-async function checkDevices({ session, vm, signal }: Work, { host, edits }: Reading): Promise<void> {
+async function checkDevices({ session, vm, signal }: VmContext, { host, edits }: Reading): Promise<void> {
   if (edits.some(({ key }) => key === 'hostpci' || key === 'usb')) await checkMappings(session, { host, vm }, signal);
   if (edits.some(({ property }) => property === 'mtu')) await checkBridges(session, { host, vm }, signal);
 }
 
 /** Adds Ichor's mark to the description, and changes nothing else. */
-export async function adopt(work: Work, { uuid }: VmIdentity): Promise<Making> {
+export async function adopt(work: VmContext, { uuid }: VmIdentity): Promise<VmOutcome> {
   const reading = await readAgain(work);
   const { machine, config } = reading;
-  refuseOther(work, machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`);
-  refuseOther(work, machine.ofCluster && `it has the mark of the cluster ${machine.ofCluster}`);
-  const locked = whileLocked(reading);
+  refuseIfChanged(work, machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`);
+  refuseIfChanged(work, machine.ofCluster && `it has the mark of the cluster ${machine.ofCluster}`);
+  const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
   const owner = { cluster: work.cluster.name, node: work.node.name };
   await update(work, reading, { set: { description: withMark(config['description'], owner, uuid) } });

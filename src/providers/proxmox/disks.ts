@@ -72,7 +72,7 @@ export function ownedVolumes(disks: readonly VmDisk[]): readonly string[] {
 }
 
 /** True for a volume of the CSI driver. Detaching does not delete it, because another VM id owns it. */
-export function isOfCsi({ role, volume }: VmDisk): boolean {
+export function isCsiVolume({ role, volume }: VmDisk): boolean {
   return role === 'foreign' && /[:/]vm-\d+-pvc-/.test(volume);
 }
 

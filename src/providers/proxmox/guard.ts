@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { readAgain } from './calls.ts';
 import { ownedVolumes } from './disks.ts';
-import type { FoundMachine, Reading, Work } from './look.ts';
+import type { FoundMachine, Reading, VmContext } from './look.ts';
 
 /** The VM's identity at planning time. */
 export type PlannedVm = {
@@ -18,13 +18,13 @@ export function plannedVm({ vmid, uuid = '', disks }: FoundMachine): PlannedVm {
 }
 
 /** Throws unless the VM is the planned one. */
-export async function readPlanned(work: Work, planned: PlannedVm): Promise<Reading> {
+export async function readPlanned(work: VmContext, planned: PlannedVm): Promise<Reading> {
   const reading = await readAgain(work);
-  refuseOther(work, whyNotPlanned(reading.machine, planned));
+  refuseIfChanged(work, whyNotPlanned(reading.machine, planned));
   return reading;
 }
 
-export function refuseOther({ vmid, node }: Work, why: string | undefined): void {
+export function refuseIfChanged({ vmid, node }: VmContext, why: string | undefined): void {
   if (why === undefined) return;
   throw new IchorError('refused', `VM ${vmid} of ${node.name} has changed since the plan: ${why}`, {
     hint: 'Ichor left it as it is. Check it in Proxmox, then run the command again for a new plan.',
@@ -52,7 +52,7 @@ export function whyNotPlanned(machine: FoundMachine, planned: PlannedVm): string
  * The reason why Proxmox would refuse to delete the VM or its system disk. Checked by the plan and again by each step. Only the user can
  * remove these obstacles.
  */
-export function whyKept(machine: FoundMachine, node: string, loses: 'vm' | 'disk'): IchorError | undefined {
+export function findDeletionBlocker(machine: FoundMachine, node: string, loses: 'vm' | 'disk'): IchorError | undefined {
   const { vmid, isProtected } = machine;
   if (isProtected !== true)
     return loses === 'vm' ? (whyUnderHa(machine, node) ?? whyReplicated(machine, node)) : whyInSnapshots(machine, node);

@@ -33,7 +33,7 @@ export interface HardwareEdit extends HardwareDifference {
   readonly property?: string;
 }
 
-export interface HardwareWish {
+export interface DesiredHardware {
   readonly vm: VirtualMachine;
   readonly hasGuestAgent?: boolean | undefined;
   /** The node's MAC addresses, which identify its primary card. */
@@ -43,7 +43,7 @@ export interface HardwareWish {
 }
 
 export function hardwareEdits(
-  wish: HardwareWish,
+  wish: DesiredHardware,
   config: VmOptions,
   pending: PendingOptions = {},
 ): readonly HardwareEdit[] {
@@ -64,7 +64,7 @@ export function hardwareEdits(
   return [...due, ...stray];
 }
 
-function editsOf(wish: HardwareWish, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
+function editsOf(wish: DesiredHardware, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
   return [
     ...processorEdits(wish, config),
     ...cardEdits(wish, config),
@@ -92,7 +92,7 @@ function differs(
   return [{ key, from, to: String(to), change, option: key, action: 'set', value: String(to), ...edit }];
 }
 
-function processorEdits({ vm }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
   const cpu = parseProperties(textOf(config, 'cpu', 'kvm64'));
   const { first, keys } = parseProperties(textOf(config, 'memory', '512'));
   // `8192`, or `current=8192` since 8.1.
@@ -113,7 +113,7 @@ function processorEdits({ vm }: HardwareWish, config: VmOptions): readonly Hardw
   ];
 }
 
-function cardEdits({ vm, macs = [] }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+function cardEdits({ vm, macs = [] }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
   const { first, further, unlisted } = matchCards(vm, macs, config);
   const taken = Object.keys(config);
   const listed = (vm.nics ?? []).flatMap((nic, index) => {
@@ -175,7 +175,7 @@ export function editedOptions(edits: readonly HardwareEdit[], config: VmOptions)
   return options;
 }
 
-function settingEdits({ vm, hasGuestAgent, address }: HardwareWish, config: VmOptions): readonly HardwareEdit[] {
+function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
   const agent = parseProperties(textOf(config, 'agent', '0'));
   const hasAgent = vm.agent ?? hasGuestAgent;
   const agentValue = withProperties(textOf(config, 'agent', '0').replace(/^[^=,]*(,|$)/, 'enabled=0$1'), {

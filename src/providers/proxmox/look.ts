@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import { madeUuid } from '../../spec/made-identity.ts';
+import { derivedUuid } from '../../spec/made-identity.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import { disksOf, type VmDisk } from './disks.ts';
@@ -13,7 +13,7 @@ import type { HostLoad, PendingOptions, ProxmoxSession, VmOptions } from './port
 import { isOn, macsOf, parseProperties } from './property-string.ts';
 import { firstAddress } from './vm-options.ts';
 
-export type MachineLook =
+export type VmObservation =
   /** No VM has this id. */
   { readonly kind: 'absent'; readonly host: string; readonly vmid: number; readonly load?: HostLoad } | FoundMachine;
 
@@ -51,7 +51,7 @@ export interface FoundMachine {
 }
 
 /** The context of one `NodeMachines` call. */
-export interface Work {
+export interface VmContext {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly session: ProxmoxSession;
@@ -81,53 +81,53 @@ export interface Reading {
  * The timeout of each read. It is short, so that a silent Proxmox does not delay a running cluster, but above the 3 s that rejecting a wrong
  * token takes.
  */
-const LOOK_MS = 10_000;
+const READ_TIMEOUT_MS = 10_000;
 
-export async function look(work: Work): Promise<MachineLook> {
+export async function look(work: VmContext): Promise<VmObservation> {
   const { vmid, host, session, signal } = work;
   const found = await read(work);
   if (found === 'hidden')
     return { kind: 'there', vmid, isOurs: false, isRunning: false, macs: [], disks: [], differences: [] };
   if (found !== 'absent' && !found.edits.some(({ key }) => key === 'memory')) return found.machine;
-  const load = await session.load(found === 'absent' ? host : found.host, { signal, timeoutMs: LOOK_MS });
+  const load = await session.load(found === 'absent' ? host : found.host, { signal, timeoutMs: READ_TIMEOUT_MS });
   return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
 }
 
 /** `hidden`: the id belongs to a guest that the token may not see. */
-export async function read(work: Work): Promise<Reading | 'absent' | 'hidden'> {
+export async function read(work: VmContext): Promise<Reading | 'absent' | 'hidden'> {
   const { session, host, vmid, signal } = work;
   const here = await readAt(work, host).catch((reason: unknown) => readAfterFailover(work, reason));
   if (here !== undefined) return here;
-  if (await session.isFree(vmid, { signal, timeoutMs: LOOK_MS })) return 'absent';
-  const elsewhere = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS });
+  if (await session.isFree(vmid, { signal, timeoutMs: READ_TIMEOUT_MS })) return 'absent';
+  const elsewhere = await session.hostOf(vmid, { signal, timeoutMs: READ_TIMEOUT_MS });
   return (elsewhere === undefined ? undefined : await readAt(work, elsewhere)) ?? 'hidden';
 }
 
 /** The file's host is down, or has left the Proxmox cluster. Rejects with `failure` unless the VM is on another host by now. */
-async function readAfterFailover(work: Work, failure: unknown): Promise<Reading> {
+async function readAfterFailover(work: VmContext, failure: unknown): Promise<Reading> {
   const { session, vmid, signal } = work;
   if (!mayBeHostDown(failure)) throw failure;
-  const host = await session.hostOf(vmid, { signal, timeoutMs: LOOK_MS / 2 }).catch(() => undefined);
+  const host = await session.hostOf(vmid, { signal, timeoutMs: READ_TIMEOUT_MS / 2 }).catch(() => undefined);
   const moved = host === undefined || host === work.host ? undefined : await readAt(work, host);
   if (moved === undefined) throw failure;
   return moved;
 }
 
 /** A pool-scoped token is denied access to a VM that is outside the pool or does not exist yet. */
-async function configIfSeen({ session, vmid, signal }: Work, host: string): Promise<VmOptions | undefined> {
+async function configIfSeen({ session, vmid, signal }: VmContext, host: string): Promise<VmOptions | undefined> {
   try {
-    return await session.config(host, vmid, { signal, timeoutMs: LOOK_MS });
+    return await session.config(host, vmid, { signal, timeoutMs: READ_TIMEOUT_MS });
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'permission-denied') return undefined;
     throw reason;
   }
 }
 
-async function readAt(work: Work, host: string): Promise<Reading | undefined> {
+async function readAt(work: VmContext, host: string): Promise<Reading | undefined> {
   const { cluster, node, vm, vmid, session, signal, hasGuestAgent } = work;
   const config = await configIfSeen(work, host);
   if (config === undefined) return undefined;
-  const options = { signal, timeoutMs: LOOK_MS };
+  const options = { signal, timeoutMs: READ_TIMEOUT_MS };
   const [status, pending, snapshots, replicationJobs] = await Promise.all([
     session.status(host, vmid, options),
     session.pending(host, vmid, options),
@@ -163,13 +163,13 @@ async function readAt(work: Work, host: string): Promise<Reading | undefined> {
 }
 
 function ownerOf(
-  { cluster, node, vmid }: Work,
+  { cluster, node, vmid }: VmContext,
   config: VmOptions,
 ): Pick<FoundMachine, 'isOurs' | 'isCopy' | 'ofCluster' | 'uuid'> {
   const { description } = config;
   const uuid = parseProperties(String(config['smbios1'] ?? '')).keys['uuid']?.toLowerCase();
   const isOurs = isOwnedBy({ cluster: cluster.name, node: node.name }, description);
-  const known = [madeUuid(cluster.name, vmid), node.identity.uuid, ...notesOf(description, 'uuid')];
+  const known = [derivedUuid(cluster.name, vmid), node.identity.uuid, ...notesOf(description, 'uuid')];
   const marked = markedCluster(description);
   return {
     isOurs,

@@ -8,14 +8,14 @@ import { provideImage } from './boot-image.ts';
 import { follow, readAgain, start, stop } from './calls.ts';
 import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
-import { look, type MachineLook, type Work } from './look.ts';
-import { ACCEPTED, make, prepare, whileLocked, type Making } from './make.ts';
+import { look, type VmObservation, type VmContext } from './look.ts';
+import { ACCEPTED, make, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import type { ProxmoxSession } from './port.ts';
 import { checkRights } from './rights.ts';
-import { deletePlanned, refuseKept, replaceSystemDisk, stopPlanned } from './teardown.ts';
+import { deletePlanned, requireDeletable, replaceSystemDisk, stopPlanned } from './teardown.ts';
 import { DEFAULTS } from './vm-options.ts';
 
-export type { FoundMachine, MachineLook } from './look.ts';
+export type { FoundMachine, VmObservation } from './look.ts';
 
 export interface MachineParts {
   readonly cluster: Cluster;
@@ -43,44 +43,44 @@ export type PowerAction = 'on' | 'off' | 'shutdown' | 'reset';
 
 /** A call resolves when Proxmox shows its effect, or with the reason why it cannot continue for now. */
 export interface NodeMachines {
-  look(node: NodeSpec, signal: AbortSignal): Promise<MachineLook>;
+  look(node: NodeSpec, signal: AbortSignal): Promise<VmObservation>;
   /** Downloads the image, creates the VM and starts it, skipping what is done already. A stopped VM gets the file's hardware before it starts. */
-  make(node: NodeSpec, caller: Caller): Promise<Making>;
+  make(node: NodeSpec, caller: Caller): Promise<VmOutcome>;
   /** Throws unless the token, storages and devices allow the work. For `replace` the host downloads the image. */
-  prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<Making>;
+  prepare(node: NodeSpec, purpose: 'replace' | 'delete', caller: Caller): Promise<VmOutcome>;
   /** Requires that the VM has the node's mark, MAC address or UUID. Succeeds if it is already in the requested state. */
   power(node: NodeSpec, action: PowerAction, caller: Caller): Promise<void>;
-  stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
-  delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
-  replaceSystemDisk(node: NodeSpec, planned: PlannedVm & { system: string }, caller: Caller): Promise<Making>;
-  adopt(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<Making>;
-  changeLive(node: NodeSpec, planned: PlannedChange, caller: Caller): Promise<Making>;
+  stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
+  delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
+  replaceSystemDisk(node: NodeSpec, planned: PlannedVm & { system: string }, caller: Caller): Promise<VmOutcome>;
+  adopt(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
+  changeLive(node: NodeSpec, planned: PlannedChange, caller: Caller): Promise<VmOutcome>;
   changeNetwork(
     node: NodeSpec,
     planned: PlannedVm,
     caller: Caller,
     isReachable: () => Promise<boolean>,
-  ): Promise<Making>;
-  changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<Making>;
+  ): Promise<VmOutcome>;
+  changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<VmOutcome>;
 }
 
 export function createNodeMachines(parts: MachineParts): NodeMachines {
   const sessions = new Map<string, Promise<ProxmoxSession>>();
   const images = new Map<string, Promise<string>>();
-  const workOn = async (node: NodeSpec, caller: Caller): Promise<Work> => {
+  const workOn = async (node: NodeSpec, caller: Caller): Promise<VmContext> => {
     const { cluster, clock } = parts;
     const { proxmox: vm } = node;
     // Validation has already checked that these fields are set.
     if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
       throw new IchorError('internal', `the virtual machine of ${node.name} is not managed by Ichor`);
     const { api, isoStorage: storage = DEFAULTS.isoStorage } = vm;
-    const session = await retriedOnce(sessions, JSON.stringify(api), () => parts.open(api));
+    const session = await cacheUnlessFailed(sessions, JSON.stringify(api), () => parts.open(api));
     const { iso: url, hasGuestAgent } = parts.imageOf(node);
     const { signal } = caller;
     const report = (message: string): void => caller.report(message);
     const content = vm.source === 'qcow2' ? 'import' : 'iso';
     const provide = (host: string): Promise<string> =>
-      retriedOnce(images, JSON.stringify([api, host, storage, url]), () =>
+      cacheUnlessFailed(images, JSON.stringify([api, host, storage, url]), () =>
         provideImage({ session, clock, report }, { host, storage, content, url }, signal),
       );
     return {
@@ -113,17 +113,17 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
   };
 }
 
-async function prepareFor(work: Work, purpose: 'replace' | 'delete'): Promise<Making> {
+async function prepareFor(work: VmContext, purpose: 'replace' | 'delete'): Promise<VmOutcome> {
   const reading = await readAgain(work);
   const { host } = reading;
   // Someone may have taken a snapshot while the plan awaited confirmation.
-  refuseKept(work, reading, purpose === 'delete' ? 'vm' : 'disk');
+  requireDeletable(work, reading, purpose === 'delete' ? 'vm' : 'disk');
   if (purpose === 'replace') await prepare(work, host);
   else await checkRights(work.session, { ...work, host, purpose }, (message) => work.report(message), work.signal);
-  return whileLocked(reading) ?? ACCEPTED;
+  return retryIfLocked(reading) ?? ACCEPTED;
 }
 
-async function power(work: Work, action: PowerAction): Promise<void> {
+async function power(work: VmContext, action: PowerAction): Promise<void> {
   const { node, vmid, session, signal } = work;
   const { machine, host } = await readAgain(work);
   const { macs, uuid } = node.identity;
@@ -143,7 +143,7 @@ async function power(work: Work, action: PowerAction): Promise<void> {
 }
 
 /** A failed attempt is not kept: the next caller tries again. */
-function retriedOnce<Value>(
+function cacheUnlessFailed<Value>(
   made: Map<string, Promise<Value>>,
   key: string,
   create: () => Promise<Value>,

@@ -1,20 +1,20 @@
 /** Creates a node's VM and starts it. Continues from any state: no image, no VM, a locked VM, a stopped one. */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { madeUuid } from '../../spec/made-identity.ts';
+import { derivedUuid } from '../../spec/made-identity.ts';
 import { edit, follow, readAgain, start, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import type { HardwareEdit } from './hardware.ts';
-import { read, type Reading, type Work } from './look.ts';
+import { read, type Reading, type VmContext } from './look.ts';
 import { checkRights } from './rights.ts';
 import { checkStorages } from './storages.ts';
 import { vmOptions } from './vm-options.ts';
 
-export type Making = { readonly kind: 'accepted' } | { readonly kind: 'retry'; readonly why: string };
+export type VmOutcome = { readonly kind: 'accepted' } | { readonly kind: 'retry'; readonly why: string };
 
-export const ACCEPTED: Making = { kind: 'accepted' };
+export const ACCEPTED: VmOutcome = { kind: 'accepted' };
 
-export async function make(work: Work): Promise<Making> {
+export async function make(work: VmContext): Promise<VmOutcome> {
   const found = await read(work);
   if (found === 'absent') return create(work);
   if (found === 'hidden' || !found.machine.isOurs)
@@ -24,21 +24,21 @@ export async function make(work: Work): Promise<Making> {
       { hint: 'It was not touched. Choose another `proxmox.vmid`.' },
     );
   if (found.machine.isRunning) return ACCEPTED;
-  const locked = whileLocked(found);
+  const locked = retryIfLocked(found);
   if (locked !== undefined) return locked;
   // A killed run may have stopped the VM for a change, or not yet grown its imported disk.
   await editAndStart(work, found, () => found.machine.isCopy !== true);
   return ACCEPTED;
 }
 
-export function whileLocked({ machine: { lock, vmid }, host }: Reading): Making | undefined {
+export function retryIfLocked({ machine: { lock, vmid }, host }: Reading): VmOutcome | undefined {
   return lock === undefined
     ? undefined
     : { kind: 'retry', why: `the machine ${vmid} on ${host} to be unlocked (${lock})` };
 }
 
 /** Checks rights, storages and devices, and resolves with the volume of the image once the host has it. */
-export async function prepare(work: Work, host: string): Promise<string> {
+export async function prepare(work: VmContext, host: string): Promise<string> {
   const { session, signal } = work;
   const place = { ...work, host };
   await checkRights(session, place, (message) => work.report(message), signal);
@@ -50,7 +50,7 @@ export async function prepare(work: Work, host: string): Promise<string> {
 
 /** Gives a stopped VM the hardware of the file and starts it. If that fails, it is started with the settings that it had. */
 export async function editAndStart(
-  work: Work,
+  work: VmContext,
   before: Reading,
   isChosen: (edit: HardwareEdit) => boolean,
 ): Promise<void> {
@@ -76,7 +76,7 @@ export async function editAndStart(
 }
 
 /** Puts these options back to the values of `before`. */
-export async function restore(work: Work, before: Reading, options: readonly string[]): Promise<void> {
+export async function restore(work: VmContext, before: Reading, options: readonly string[]): Promise<void> {
   const now = await readAgain(work);
   const changed = [...new Set(options)].filter((option) => now.config[option] !== before.config[option]);
   const revert = [...new Set(options)].filter((option) => option in now.pending && !changed.includes(option));
@@ -88,11 +88,11 @@ export async function restore(work: Work, before: Reading, options: readonly str
   });
 }
 
-async function create(work: Work): Promise<Making> {
+async function create(work: VmContext): Promise<VmOutcome> {
   // If the image's content is unknown, add the guest agent's device. Without it, an agent in the image would block the boot forever.
   const { cluster, node, session, host, vmid, signal, hasGuestAgent = true } = work;
   const iso = await prepare(work, host);
-  const uuid = node.identity.uuid ?? madeUuid(cluster.name, vmid);
+  const uuid = node.identity.uuid ?? derivedUuid(cluster.name, vmid);
   const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
   work.report(`${host} makes the virtual machine ${vmid}`);
   const creation = await session.create(host, vmid, wanted, { signal });
@@ -107,7 +107,7 @@ async function create(work: Work): Promise<Making> {
 }
 
 /** Tags are set separately, because pool permissions do not cover them in the create call. A datacenter may also forbid them. */
-async function setTags(work: Work, tags: string | number): Promise<void> {
+async function setTags(work: VmContext, tags: string | number): Promise<void> {
   try {
     await update(work, await readAgain(work), { set: { tags } });
   } catch (reason) {

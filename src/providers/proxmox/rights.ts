@@ -14,7 +14,7 @@ export interface RightsRequest {
   readonly purpose?: 'delete';
 }
 
-const OF_MACHINE = [
+const VM_PRIVILEGES = [
   'VM.Allocate',
   'VM.Audit',
   'VM.PowerMgmt',
@@ -59,7 +59,7 @@ async function missingRights(
   const isoStorage = `/storage/${vm.isoStorage ?? DEFAULTS.isoStorage}`;
   const needed = [
     // Permissions on a pool apply to the VMs created in it.
-    { path: vm.pool === undefined ? `/vms/${vmid}` : `/pool/${vm.pool}`, rights: OF_MACHINE },
+    { path: vm.pool === undefined ? `/vms/${vmid}` : `/pool/${vm.pool}`, rights: VM_PRIVILEGES },
     ...[...disks].map((name) => ({ path: `/storage/${name}`, rights: ['Datastore.AllocateSpace'] })),
     { path: isoStorage, rights: ['Datastore.AllocateTemplate'] },
     ...mappingsOf(vm).map(({ kind, id }) => ({ path: `/mapping/${kind}/${id}`, rights: ['Mapping.Use'] })),

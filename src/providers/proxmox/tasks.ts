@@ -9,9 +9,9 @@ const PAUSES_MS = [300, 1_000, 1_000, 2_000, 5_000] as const;
  * The number of consecutive failed polls to tolerate: a new task may be unknown to the API host, or the host may be busy
  * (bpg/terraform-provider-proxmox tasks.go).
  */
-const FORGIVEN = 5;
+const MAX_FAILED_POLLS = 5;
 
-export interface Following {
+export interface TaskWait {
   readonly session: ProxmoxSession;
   readonly clock: Clock;
   /** The task's name in messages: `the download of the ISO`. */
@@ -20,7 +20,7 @@ export interface Following {
 }
 
 /** Resolves when the task succeeds, and rejects with its error if it fails. On a timeout or abort it rejects too, but the task keeps running. */
-export async function followTask(following: Following, task: TaskId, signal: AbortSignal): Promise<void> {
+export async function followTask(following: TaskWait, task: TaskId, signal: AbortSignal): Promise<void> {
   const { clock, what, deadlineMs } = following;
   const deadline = withDeadline(clock, deadlineMs, signal);
   try {
@@ -41,7 +41,7 @@ export async function followTask(following: Following, task: TaskId, signal: Abo
   }
 }
 
-async function untilEnded({ session, clock }: Following, task: TaskId, signal: AbortSignal): Promise<TaskState> {
+async function untilEnded({ session, clock }: TaskWait, task: TaskId, signal: AbortSignal): Promise<TaskState> {
   let failures = 0;
   for (let look = 0; ; look += 1) {
     await sleep(clock, PAUSES_MS[Math.min(look, PAUSES_MS.length - 1)] ?? 0, signal);
@@ -51,7 +51,7 @@ async function untilEnded({ session, clock }: Following, task: TaskId, signal: A
       failures = 0;
     } catch (reason) {
       failures += 1;
-      if (signal.aborted || failures > FORGIVEN) throw reason;
+      if (signal.aborted || failures > MAX_FAILED_POLLS) throw reason;
     }
   }
 }

@@ -1,31 +1,38 @@
 /** Stops a VM, deletes it, or replaces its system disk. Each call reads the VM again first, and continues what a killed run has begun. */
 import { IchorError } from '../../base/errors.ts';
 import { edit, follow, readAgain, start, stop, update } from './calls.ts';
-import { bootOrderOf, freeKey, isOfCsi, ownedVolumes } from './disks.ts';
-import { readPlanned, refuseOther, whyKept, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
-import type { Reading, Work } from './look.ts';
-import { ACCEPTED, prepare, whileLocked, type Making } from './make.ts';
+import { bootOrderOf, freeKey, isCsiVolume, ownedVolumes } from './disks.ts';
+import {
+  readPlanned,
+  refuseIfChanged,
+  findDeletionBlocker,
+  whyNotPlanned,
+  whyNotSame,
+  type PlannedVm,
+} from './guard.ts';
+import type { Reading, VmContext } from './look.ts';
+import { ACCEPTED, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import { withReplaced } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { systemDisk } from './vm-options.ts';
 
 /** Cuts the power. */
-export async function stopPlanned(work: Work, planned: PlannedVm, isGraceful = false): Promise<Making> {
+export async function stopPlanned(work: VmContext, planned: PlannedVm, isGraceful = false): Promise<VmOutcome> {
   const reading = await readPlanned(work, planned);
   if (!reading.machine.isRunning) return ACCEPTED;
-  const locked = whileLocked(reading);
+  const locked = retryIfLocked(reading);
   if (locked === undefined) await stop(work, reading.host, isGraceful);
   return locked ?? ACCEPTED;
 }
 
-export async function deletePlanned(work: Work, planned: PlannedVm): Promise<Making> {
+export async function deletePlanned(work: VmContext, planned: PlannedVm): Promise<VmOutcome> {
   const { session, vmid, signal } = work;
-  refuseKept(work, await readPlanned(work, planned), 'vm');
+  requireDeletable(work, await readPlanned(work, planned), 'vm');
   const stopped = await stopPlanned(work, planned);
   if (stopped.kind === 'retry') return stopped;
   // The destroy call takes no digest, so verify the VM again immediately before it.
   const reading = await readPlanned(work, planned);
-  const locked = whileLocked(reading);
+  const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
   const { host } = reading;
   work.report(`${host} deletes VM ${vmid}`);
@@ -36,7 +43,7 @@ export async function deletePlanned(work: Work, planned: PlannedVm): Promise<Mak
 
 /** Throws if a volume survived, since it may hold the cluster's keys. Proxmox itself only warns. */
 async function refuseLeftovers(
-  { session, vmid, signal }: Work,
+  { session, vmid, signal }: VmContext,
   host: string,
   volumes: readonly string[],
 ): Promise<void> {
@@ -53,21 +60,21 @@ async function refuseLeftovers(
  * Gives the VM a new system disk, the file's image and the file's settings, and starts it. Its other disks, devices, TPM, MAC and UUID stay.
  * The old disk is deleted once the new one is attached.
  */
-export async function replaceSystemDisk(work: Work, planned: PlannedVm & { system: string }): Promise<Making> {
+export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { system: string }): Promise<VmOutcome> {
   let reading = await readAgain(work);
-  refuseOther(work, whyNotSame(reading.machine, planned));
+  refuseIfChanged(work, whyNotSame(reading.machine, planned));
   if (reading.machine.disks.some(({ role, volume }) => role === 'system' && volume === planned.system)) {
-    refuseOther(work, whyNotPlanned(reading.machine, planned));
-    refuseKept(work, reading, 'disk');
+    refuseIfChanged(work, whyNotPlanned(reading.machine, planned));
+    requireDeletable(work, reading, 'disk');
     const source = await prepare(work, reading.host);
     const stopped = await stopPlanned(work, planned);
     if (stopped.kind === 'retry') return stopped;
     reading = await readPlanned(work, planned);
-    const locked = whileLocked(reading);
+    const locked = retryIfLocked(reading);
     if (locked !== undefined) return locked;
     work.report(`VM ${work.vmid} gets a new system disk`);
     // The CSI driver attaches its volumes again where pods need them. Left attached, Talos could take one for its install disk.
-    const detached = reading.machine.disks.filter(isOfCsi).map(({ key }) => key);
+    const detached = reading.machine.disks.filter(isCsiVolume).map(({ key }) => key);
     await update(work, reading, { set: newSystem(work, reading, source), delete: detached });
     reading = await readAgain(work);
   }
@@ -79,7 +86,7 @@ export async function replaceSystemDisk(work: Work, planned: PlannedVm & { syste
 }
 
 /** The description notes the old volume, so that the next run can tell it from a data disk that somebody has detached. */
-function newSystem({ vm }: Work, { config, machine: { disks } }: Reading, source: string): VmOptions {
+function newSystem({ vm }: VmContext, { config, machine: { disks } }: Reading, source: string): VmOptions {
   const key = disks.find(({ role }) => role === 'system')?.key ?? 'scsi0';
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));
   const disk = { description: withReplaced(config['description'], old), [key]: systemDisk(vm, source, key) };
@@ -92,7 +99,7 @@ function newSystem({ vm }: Work, { config, machine: { disks } }: Reading, source
 }
 
 async function deleteReplaced(
-  work: Work,
+  work: VmContext,
   reading: Reading,
   { volumes, system }: PlannedVm & { system: string },
 ): Promise<Reading> {
@@ -108,7 +115,7 @@ async function deleteReplaced(
   return readAgain(work);
 }
 
-export function refuseKept({ node }: Work, { machine }: Reading, loses: 'vm' | 'disk'): void {
-  const refusal = whyKept(machine, node.name, loses);
+export function requireDeletable({ node }: VmContext, { machine }: Reading, loses: 'vm' | 'disk'): void {
+  const refusal = findDeletionBlocker(machine, node.name, loses);
   if (refusal !== undefined) throw refusal;
 }

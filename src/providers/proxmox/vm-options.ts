@@ -22,7 +22,7 @@ export const DEFAULTS = {
 const MIB = 2n ** 20n;
 const GIB = 2n ** 30n;
 
-export interface VmWish {
+export interface DesiredVm {
   readonly cluster: Cluster;
   readonly node: NodeSpec;
   readonly vm: VirtualMachine;
@@ -33,7 +33,7 @@ export interface VmWish {
   readonly uuid: string;
 }
 
-export function vmOptions(wish: VmWish): VmOptions {
+export function vmOptions(wish: DesiredVm): VmOptions {
   const { cluster, node, vm, iso, uuid } = wish;
   const storage = vm.storage ?? DEFAULTS.storage;
   const address = firstAddress(cluster, node);

@@ -4,7 +4,7 @@ import type { Addressing, LinkChoice, WantedRoute } from '../../spec/network/lin
 import type { WantedLink, WantedPort, WantedVlan } from '../../spec/network/wanted-links.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
 import { compact, type Fragment } from '../setting.ts';
-import { BOND_WORDS, named, renamed } from './link-documents.ts';
+import { RENAMED_BOND_KEYS, requireLinkName, renamed } from './link-documents.ts';
 import { deviceSelector } from './selector.ts';
 
 export function legacyInterfaces(links: readonly WantedLink[]): readonly Fragment[] {
@@ -16,7 +16,9 @@ function legacyInterface(link: WantedLink): Fragment {
   const isShared = link.vlans.length > 0 || link.masterName !== undefined;
   const found = deviceSelector(choice, isShared);
   const who =
-    found === undefined ? { interface: type === 'physical' ? link.name : named(link) } : { deviceSelector: found };
+    found === undefined
+      ? { interface: type === 'physical' ? link.name : requireLinkName(link) }
+      : { deviceSelector: found };
   if (link.isIgnored) return { ...who, ignore: true };
   return compact({
     ...who,
@@ -63,7 +65,7 @@ function legacyRoute({ destination, gateway, rest }: WantedRoute): Fragment {
 }
 
 function bond(link: WantedLink): Fragment {
-  const words = Object.fromEntries(Object.entries(BOND_WORDS).map(([legacy, document]) => [document, legacy]));
+  const words = Object.fromEntries(Object.entries(RENAMED_BOND_KEYS).map(([legacy, document]) => [document, legacy]));
   const options = renamed(link.options, words);
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
   const selectors = link.ports.flatMap(({ choice }) => deviceSelector(choice, true) ?? []);

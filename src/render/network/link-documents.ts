@@ -42,23 +42,23 @@ function mainDocument(link: WantedLink): Fragment {
     case 'physical':
       return talosDocument('LinkConfig', { name, ...body });
     case 'dummy':
-      return talosDocument('DummyLinkConfig', { name: named(link), ...body });
+      return talosDocument('DummyLinkConfig', { name: requireLinkName(link), ...body });
     case 'wireguard':
-      return talosDocument('WireguardConfig', { name: named(link), ...link.options, ...body });
+      return talosDocument('WireguardConfig', { name: requireLinkName(link), ...link.options, ...body });
     case 'bridge':
       return talosDocument('BridgeConfig', {
-        name: named(link),
+        name: requireLinkName(link),
         links: ports,
         ...bridgeOptions(link.options),
         ...body,
       });
     case 'bond':
-      return talosDocument('BondConfig', { name: named(link), links: ports, ...bondOptions(link), ...body });
+      return talosDocument('BondConfig', { name: requireLinkName(link), links: ports, ...bondOptions(link), ...body });
   }
 }
 
 /** Returns the name of a virtual link, and throws if it has none. */
-export function named({ name, type }: WantedLink): string {
+export function requireLinkName({ name, type }: WantedLink): string {
   if (name !== '') return name;
   throw new IchorError('invalid-input', `a ${type} under \`links\` has no name`, {
     hint: type === 'bond' ? 'Write for instance `name: bond0`.' : 'Write its `name`.',
@@ -112,7 +112,7 @@ function vlanDocuments(parent: string, vlan: WantedVlan): readonly Fragment[] {
 }
 
 /** Maps v1alpha1 bond keys to BondConfig keys. All other keys are unchanged. */
-export const BOND_WORDS = {
+export const RENAMED_BOND_KEYS = {
   mode: 'bondMode',
   resendIgmp: 'resendIGMP',
   arpIPTarget: 'arpIpTargets',
@@ -132,7 +132,7 @@ function bondOptions({ name, options }: WantedLink): Fragment {
     );
   }
   // v1alpha1 defaults to balance-rr, but BondConfig needs an explicit mode.
-  return { bondMode: 'balance-rr', ...renamed(options, BOND_WORDS) };
+  return { bondMode: 'balance-rr', ...renamed(options, RENAMED_BOND_KEYS) };
 }
 
 function bridgeOptions(options: Fragment): Fragment {

@@ -42,6 +42,6 @@ export function decryptText(text: string, key: Uint8Array, place: string): Decry
 }
 
 /** The GCM additional data of a value: its keys joined by colons, with a trailing colon. List indices are omitted. */
-export function placeOf(path: readonly string[]): string {
+export function additionalDataFor(path: readonly string[]): string {
   return `${path.join(':')}:`;
 }

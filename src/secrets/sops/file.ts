@@ -6,7 +6,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
 import type { Identities } from '../identities.ts';
-import { decryptText, encryptText, isEncryptedText, placeOf } from './cipher.ts';
+import { decryptText, encryptText, isEncryptedText, additionalDataFor } from './cipher.ts';
 import { unwrapKey, wrapKey } from './data-key.ts';
 import { readSopsDocument, type Comment, type Leaf, type SopsDocument } from './document.ts';
 import { readMetadata, renderMetadata, SOPS_VERSION, type SopsMetadata } from './metadata.ts';
@@ -257,7 +257,7 @@ export function encryptLeaf(
   random: Random,
 ): Splice {
   if (value.type === 'null') return { start: leaf.start, end: leaf.end, text: 'null' };
-  const encrypted = encryptText(value, dataKey, placeOf(leaf.path), random);
+  const encrypted = encryptText(value, dataKey, additionalDataFor(leaf.path), random);
   return {
     start: leaf.start,
     end: leaf.end,
@@ -278,7 +278,12 @@ export function requireMatcher(rule: EncryptionRule, file: string): (path: reado
 }
 
 function encryptComment(comment: Comment, dataKey: Uint8Array, random: Random): Splice {
-  const encrypted = encryptText({ type: 'comment', text: comment.text }, dataKey, placeOf(comment.path), random);
+  const encrypted = encryptText(
+    { type: 'comment', text: comment.text },
+    dataKey,
+    additionalDataFor(comment.path),
+    random,
+  );
   return { start: comment.start, end: comment.end, text: `#${encrypted}` };
 }
 
@@ -287,7 +292,7 @@ function openLeaf(leaf: Leaf, isEncryptedByRule: boolean | undefined, dataKey: U
   const isEncrypted = isEncryptedByRule ?? (value.type === 'str' && isEncryptedText(value.text));
   if (!isEncrypted || value.type === 'null' || (value.type === 'str' && value.text === ''))
     return { leaf, value, isEncrypted };
-  const plain = value.type === 'str' ? decryptText(value.text, dataKey, placeOf(leaf.path)) : undefined;
+  const plain = value.type === 'str' ? decryptText(value.text, dataKey, additionalDataFor(leaf.path)) : undefined;
   if (plain === undefined) {
     throw new IchorError('invalid-input', `${file}: ${leaf.path.join('.')} cannot be decrypted`, {
       hint: 'It is unencrypted where it should be encrypted, was moved from another place, or is damaged.',
@@ -327,7 +332,7 @@ function isValue(opened: OpenedLeaf): opened is OpenedLeaf & MacLeaf {
 /** Tries the expected path first, then all others, because yaml.v3 attaches some comments to unexpected collections. */
 function openComment(comment: Comment, document: SopsDocument, dataKey: Uint8Array): string | undefined {
   if (!isEncryptedText(comment.text)) return undefined;
-  const places = new Set([comment.path, ...document.collections.map(({ path }) => path)].map(placeOf));
+  const places = new Set([comment.path, ...document.collections.map(({ path }) => path)].map(additionalDataFor));
   for (const place of places) {
     const plain = decryptText(comment.text, dataKey, place);
     if (plain !== undefined) return plain.text;

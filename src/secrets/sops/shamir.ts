@@ -8,15 +8,18 @@ export function combineShares(shares: readonly Uint8Array[]): Uint8Array {
   const length = Math.min(...shares.map((share) => share.length)) - 1;
   const points = shares.map((share) => share[share.length - 1] ?? 0);
   const weights = points.map((x, own) =>
-    points.reduce((weight, other, index) => (index === own ? weight : times(weight, over(other, other ^ x))), 1),
+    points.reduce(
+      (weight, other, index) => (index === own ? weight : gfMultiply(weight, gfDivide(other, other ^ x))),
+      1,
+    ),
   );
   return Uint8Array.from({ length }, (_, at) =>
-    shares.reduce((sum, share, index) => sum ^ times(share[at] ?? 0, weights[index] ?? 0), 0),
+    shares.reduce((sum, share, index) => sum ^ gfMultiply(share[at] ?? 0, weights[index] ?? 0), 0),
   );
 }
 
 /** Multiplies in the AES field, modulo x⁸ + x⁴ + x³ + x + 1. */
-function times(left: number, right: number): number {
+function gfMultiply(left: number, right: number): number {
   let [product, factor] = [0, left];
   for (let bits = right; bits > 0; bits >>= 1) {
     if ((bits & 1) === 1) product ^= factor;
@@ -26,8 +29,8 @@ function times(left: number, right: number): number {
 }
 
 /** Divides in GF(2⁸), where the inverse of a non-zero x is x^254. */
-function over(left: number, right: number): number {
+function gfDivide(left: number, right: number): number {
   let inverse = 1;
-  for (let count = 0; count < 254; count += 1) inverse = times(inverse, right);
-  return times(left, inverse);
+  for (let count = 0; count < 254; count += 1) inverse = gfMultiply(inverse, right);
+  return gfMultiply(left, inverse);
 }

@@ -20,7 +20,7 @@ export function applySplices(text: string, splices: readonly Splice[]): string {
       behind += ` ${splice.text}`;
       continue;
     }
-    result += withBehind(text.slice(at, splice.start), behind) + splice.text;
+    result += prependDeferred(text.slice(at, splice.start), behind) + splice.text;
     behind = '';
     // A block scalar's range includes its trailing newline.
     if (text.slice(splice.start, splice.end).endsWith('\n') && splice.text !== '' && !splice.text.endsWith('\n')) {
@@ -28,15 +28,15 @@ export function applySplices(text: string, splices: readonly Splice[]): string {
     }
     at = splice.end;
   }
-  return result + withBehind(text.slice(at), behind);
+  return result + prependDeferred(text.slice(at), behind);
 }
 
-function withBehind(next: string, behind: string): string {
+function prependDeferred(next: string, behind: string): string {
   const [lineEnd, comments] = behind.startsWith('\n') ? ['\n', behind.slice(1)] : ['', behind];
   return comments + lineEnd + next;
 }
 
-export interface ScalarPlace {
+export interface ScalarContext {
   readonly isFlow: boolean;
   readonly indent: number;
   /** True if more text follows on the same line, so a multi-line string must be quoted. */
@@ -44,7 +44,7 @@ export interface ScalarPlace {
 }
 
 /** A value in clear text, in the form that Go and YAML 1.2 read back as the same value. */
-export function plainScalar(value: SopsValue, place: ScalarPlace): string {
+export function plainScalar(value: SopsValue, place: ScalarContext): string {
   switch (value.type) {
     case 'null':
       return 'null';
@@ -68,7 +68,7 @@ function floatText(text: string): string {
   return resolvePlain(text).type === 'float' ? text : `${text}.0`;
 }
 
-function stringScalar(text: string, place: ScalarPlace): string {
+function stringScalar(text: string, place: ScalarContext): string {
   const isBlock =
     text.includes('\n') &&
     !place.isFlow &&

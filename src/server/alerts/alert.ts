@@ -11,7 +11,7 @@ export interface Alert extends Omit<Problem, 'isPlanned'> {
 /** Alerts keyed by `keyOf`. */
 export type Alerts = ReadonlyMap<string, Alert>;
 
-export interface Standing {
+export interface AlertState {
   readonly pending: Alerts;
   readonly firing: Alerts;
 }
@@ -21,7 +21,7 @@ export function keyOf({ name, node, subject, severity }: Problem): string {
   return JSON.stringify([name, node, subject, severity]);
 }
 
-interface Look {
+interface AlertInput {
   readonly state: ClusterState;
   readonly problems: readonly Problem[];
   readonly now: number;
@@ -32,7 +32,7 @@ interface Look {
 const SUMMARY_LENGTH = 400;
 
 /** Updates pending and firing alerts. An alert keeps firing until a poll shows that the problem is gone, even during a run or an outage. */
-export function nextStanding(before: Standing, { state, problems, now, afterMs }: Look): Standing {
+export function nextAlertState(before: AlertState, { state, problems, now, afterMs }: AlertInput): AlertState {
   const present = new Map(problems.map((problem) => [keyOf(problem), problem]));
   const pending = new Map<string, Alert>();
   const firing = new Map([...before.firing].filter(([key, alert]) => present.has(key) || !canJudge(state, alert)));

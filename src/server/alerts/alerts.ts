@@ -24,7 +24,7 @@ export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<vo
     const { state } = event;
     const known = ofClusters.get(state.name);
     if (event.kind !== 'removed' && state.isMine)
-      return (known ?? open(state.name)).update(state, [...problemsOf(state), ...ofSource(watch, state)]);
+      return (known ?? open(state.name)).update(state, [...problemsOf(state), ...sourceProblems(watch, state)]);
     ofClusters.delete(state.name);
     if (event.kind === 'removed') known?.remove();
     else known?.stop();
@@ -37,7 +37,7 @@ export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<vo
 }
 
 /** A source error affects all clusters. It is attached to the first one, so that it is reported once across replicas. */
-function ofSource(watch: Watched, { name }: ClusterState): readonly Problem[] {
+function sourceProblems(watch: Watched, { name }: ClusterState): readonly Problem[] {
   const error = watch.sourceError;
   if (error === undefined || watch.states()[0]?.name !== name) return [];
   const summary = `The cluster files cannot be read: ${error.message}`;

@@ -2,13 +2,13 @@
  * Delivers one cluster's alerts to the webhooks. The store records what each receiver last got, and only the difference is sent. So nothing
  * queues up during an outage, and nothing is repeated after a restart or takeover.
  */
-import { Bell } from '../../app/watch/bounded.ts';
+import { InterruptibleSleep } from '../../app/watch/bounded.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { Records } from '../../store/records.ts';
 import type { Log } from '../log.ts';
-import { nextStanding, storedAlerts, without, type Alerts, type Standing } from './alert.ts';
+import { nextAlertState, storedAlerts, without, type Alerts, type AlertState } from './alert.ts';
 import { RESEND_MS, type Applied } from './formats.ts';
 import type { Webhook } from './webhook.ts';
 
@@ -31,9 +31,9 @@ export class ClusterAlerts {
   readonly #parts: AlertParts;
   readonly #cluster: string;
   readonly #stop = new AbortController();
-  readonly #bells: Bell[] = [];
+  readonly #bells: InterruptibleSleep[] = [];
   readonly #loaded: Promise<readonly Alerts[]>;
-  #standing: Standing = { pending: new Map(), firing: new Map() };
+  #standing: AlertState = { pending: new Map(), firing: new Map() };
   #isRemoved = false;
   /** Pending "applied" notifications, per webhook. */
   readonly #applied = new Map<Webhook, Applied>();
@@ -60,7 +60,7 @@ export class ClusterAlerts {
         this.#applied.set(webhook, { revision: apply.revision, summary: apply.message });
     this.#apply = apply;
     const look = { state, problems, now: this.#parts.clock.now(), afterMs: this.#parts.afterMs };
-    void this.#loaded.then(() => this.#set(nextStanding(this.#standing, look)));
+    void this.#loaded.then(() => this.#set(nextAlertState(this.#standing, look)));
   }
 
   /** Tells the receivers that the cluster is no longer watched, and ends. Alertmanager can only be told that the alerts are over. */
@@ -76,7 +76,7 @@ export class ClusterAlerts {
     this.#stop.abort();
   }
 
-  #set(standing: Standing): void {
+  #set(standing: AlertState): void {
     const { log } = this.#parts;
     const [before, cluster] = [this.#standing.firing, this.#cluster];
     this.#standing = standing;
@@ -89,7 +89,7 @@ export class ClusterAlerts {
 
   async #deliver(webhook: Webhook, first: Alerts): Promise<void> {
     const { clock, wallTime, log, onAttempt } = this.#parts;
-    const [bell, cluster, { signal }] = [new Bell(), this.#cluster, this.#stop];
+    const [bell, cluster, { signal }] = [new InterruptibleSleep(), this.#cluster, this.#stop];
     this.#bells.push(bell);
     let [told, sentAt, failures] = [first, -Infinity, 0];
     while (!signal.aborted) {

@@ -68,7 +68,7 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
 
 /** Slack reads `<…>` as links and mentions. Mattermost and Discord also read a bare `@here`, which an invisible space breaks. */
 function slack(all: Change): Message {
-  const change = forPeople(all);
+  const change = withMergedDrift(all);
   const text = [titleOf(change), ...linesOf(change)]
     .join('\n')
     .replaceAll('&', '&amp;')
@@ -79,7 +79,7 @@ function slack(all: Change): Message {
 }
 
 function ntfy(all: Change): Message {
-  const change = forPeople(all);
+  const change = withMergedDrift(all);
   const isCritical = change.started.some(({ severity }) => severity === 'critical');
   const [priority, tags] =
     change.started.length === 0 && change.isRemoved !== true
@@ -104,7 +104,7 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
 }
 
 /** Merges drift alerts into one for chat messages. Other receivers get one per node, since they route and silence by `node`. */
-function forPeople(change: Change): Change {
+function withMergedDrift(change: Change): Change {
   return { ...change, started: withOneDrift(change.started), resolved: withOneDrift(change.resolved) };
 }
 

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import type { Host } from '../../app/environment/host.ts';
 import { webFetch } from '../../app/environment/surroundings.ts';
 import { IchorError } from '../../base/errors.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { FORMATS, type Change, type WebhookKind } from './formats.ts';
 
@@ -24,7 +24,7 @@ export interface Refusal {
   readonly retryAfterMs?: number;
 }
 
-const PATIENCE_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 const HINT = `Write --webhook KIND=env:NAME or KIND=file:PATH, where the variable or file holds the URL. The kinds are ${Object.keys(FORMATS).join(', ')}.`;
 
 /** Each word is `[KIND=]env:NAME`, `[KIND=]file:PATH` or `[KIND=]URL`. A file is read for each request, so its URL can be replaced. */
@@ -55,7 +55,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
           headers: { ...headers, ...target.headers },
           redirect: 'manual',
         } as const;
-        return fetch(target.url, { ...request, signal: timeoutSignal(PATIENCE_MS) }).then(refusalOf, failureOf);
+        return fetch(target.url, { ...request, signal: timeoutSignal(REQUEST_TIMEOUT_MS) }).then(refusalOf, failureOf);
       },
     };
   });
@@ -85,9 +85,13 @@ function readUrl({ cwd }: Host, path: string): string {
   try {
     return readFileSync(resolve(cwd, path), 'utf8');
   } catch (reason) {
-    throw new IchorError('secret-unavailable', `the webhook's file ${path} cannot be read: ${whyFile(reason)}`, {
-      hint: HINT,
-    });
+    throw new IchorError(
+      'secret-unavailable',
+      `the webhook's file ${path} cannot be read: ${describeFileError(reason)}`,
+      {
+        hint: HINT,
+      },
+    );
   }
 }
 
@@ -117,6 +121,6 @@ function failureOf(reason: unknown): Refusal {
   for (const cause of causes) if (cause instanceof Error && cause.cause !== undefined) causes.push(cause.cause);
   const code: unknown = Reflect.get(Object(causes.at(-1)), 'code');
   if (reason instanceof Error && reason.name === 'TimeoutError')
-    return { why: `it did not answer within ${PATIENCE_MS / 1000} s` };
+    return { why: `it did not answer within ${REQUEST_TIMEOUT_MS / 1000} s` };
   return { why: `it cannot be reached${typeof code === 'string' ? ` (${code})` : ''}` };
 }

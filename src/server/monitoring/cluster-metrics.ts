@@ -1,8 +1,8 @@
 /** The metrics of one cluster, as functions of its state. */
 import { driftOf } from '../../app/watch/drift.ts';
-import { isPlannedAway, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
+import { isPlannedOutage, isUnreachable, problemsOf } from '../../app/watch/problems.ts';
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
-import type { ClusterState, Sight } from '../../app/watch/state.ts';
+import type { ClusterState, PollResult } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { restatedChecks } from '../../health/diagnose.ts';
 import { isHealthy } from '../../health/health.ts';
@@ -20,22 +20,26 @@ export interface ClusterMetric {
   samples(state: ClusterState): readonly Sample[];
 }
 
-function ofSight(help: string, labels: readonly string[], samples: (sight: Sight) => readonly Sample[]): ClusterMetric {
+function pollMetric(
+  help: string,
+  labels: readonly string[],
+  samples: (sight: PollResult) => readonly Sample[],
+): ClusterMetric {
   return { help, labels, samples: ({ sight }) => (sight === undefined ? [] : samples(sight)) };
 }
 
-function ofCluster(help: string, value: (sight: Sight) => Sample[0]): ClusterMetric {
-  return ofSight(help, [], (sight) => [[value(sight)]]);
+function clusterMetric(help: string, value: (sight: PollResult) => Sample[0]): ClusterMetric {
+  return pollMetric(help, [], (sight) => [[value(sight)]]);
 }
 
-function ofNodes(help: string, value: (seen: NodeObservation, sight: Sight) => Sample[0]): ClusterMetric {
-  return ofSight(help, ['node'], (sight) =>
+function nodeMetric(help: string, value: (seen: NodeObservation, sight: PollResult) => Sample[0]): ClusterMetric {
+  return pollMetric(help, ['node'], (sight) =>
     sight.observation.nodes.map((seen) => [value(seen, sight), { node: seen.node }]),
   );
 }
 
 /** The good backups, without pre-upgrade copies, which would hide a stalled schedule. */
-function backupsOf({ backups }: Sight) {
+function backupsOf({ backups }: PollResult) {
   return valueOf(backups)?.filter(({ source, isMissingKey }) => source !== 'automatic' && isMissingKey !== true);
 }
 
@@ -59,13 +63,15 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   },
   ichor_looks_total: { help: 'Polls of the cluster.', samples: ({ looks }) => [[looks]] },
   ichor_look_failures_total: { help: 'Polls that failed.', samples: ({ failedLooks }) => [[failedLooks]] },
-  ichor_look_timestamp_seconds: ofCluster('When the last successful poll ended.', (one) =>
+  ichor_look_timestamp_seconds: clusterMetric('When the last successful poll ended.', (one) =>
     seconds(one.startedAt + one.tookMs),
   ),
-  ichor_look_duration_seconds: ofCluster('How long the last successful poll took.', ({ tookMs }) => seconds(tookMs)),
-  ichor_cluster_reachable: ofCluster('1 if any node answers.', (sight) => !isUnreachable(sight)),
-  ichor_cluster_healthy: ofCluster('1 if `ichor status` would exit with 0.', isHealthy),
-  ichor_check_passing: ofSight(
+  ichor_look_duration_seconds: clusterMetric('How long the last successful poll took.', ({ tookMs }) =>
+    seconds(tookMs),
+  ),
+  ichor_cluster_reachable: clusterMetric('1 if any node answers.', (sight) => !isUnreachable(sight)),
+  ichor_cluster_healthy: clusterMetric('1 if `ichor status` would exit with 0.', isHealthy),
+  ichor_check_passing: pollMetric(
     '0 for a health check that fails, or in which a rule finds a fault.',
     ['check'],
     ({ conditions, causes }) => {
@@ -76,7 +82,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
       ]);
     },
   ),
-  ichor_cause: ofSight(
+  ichor_cause: pollMetric(
     '1 for each cause that the health rules find, as in `ichor status`.',
     ['rule', 'node', 'subject', 'severity'],
     ({ causes }) =>
@@ -84,14 +90,16 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
         (nodes.length === 0 ? [undefined] : nodes).map((node): Sample => [1, { rule, node, subject, severity }]),
       ),
   ),
-  ichor_etcd_size_bytes: ofSight('The size of the database of an etcd member.', ['node'], ({ evidence }) =>
+  ichor_etcd_size_bytes: pollMetric('The size of the database of an etcd member.', ['node'], ({ evidence }) =>
     evidence.nodes.map(({ name, etcd }) => [etcd?.sizeBytes, { node: name }]),
   ),
-  ichor_etcd_quota_bytes: ofSight('The size at which an etcd member stops taking writes.', ['node'], ({ evidence }) =>
-    evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
+  ichor_etcd_quota_bytes: pollMetric(
+    'The size at which an etcd member stops taking writes.',
+    ['node'],
+    ({ evidence }) => evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
   ),
-  ichor_run_active: ofCluster('1 while a run of any computer changes the cluster.', ({ run }) => run !== undefined),
-  ichor_plan_steps: ofSight(
+  ichor_run_active: clusterMetric('1 while a run of any computer changes the cluster.', ({ run }) => run !== undefined),
+  ichor_plan_steps: pollMetric(
     'Steps that `ichor apply` would run now, or in a maintenance window.',
     ['when'],
     ({ plan }) => [
@@ -99,7 +107,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
       [plan.held?.length ?? 0, { when: 'window' }],
     ],
   ),
-  ichor_node_info: ofSight(
+  ichor_node_info: pollMetric(
     'Always 1; the versions are those that run.',
     ['node', 'role', 'talos', 'kubelet'],
     (sight) =>
@@ -108,25 +116,25 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
         { node: name, role, talos: valueOf(facts.talos), kubelet: valueOf(facts.kubernetesNode)?.kubelet },
       ]),
   ),
-  ichor_node_up: ofNodes('1 if the node answers with its config.', ({ reached }) => reached.kind === 'secure'),
-  ichor_node_ready: ofNodes('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
+  ichor_node_up: nodeMetric('1 if the node answers with its config.', ({ reached }) => reached.kind === 'secure'),
+  ichor_node_ready: nodeMetric('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
     kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
   ),
-  ichor_node_planned_disruption: ofNodes('1 while a run has taken the node away.', ({ node }, sight) =>
-    isPlannedAway(sight, node),
+  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node away.', ({ node }, sight) =>
+    isPlannedOutage(sight, node),
   ),
-  ichor_node_drift: ofSight('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
+  ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
     const drift = driftOf(plan);
     return observation.nodes.map(({ node, reached }) => [
       reached.kind === 'secure' ? drift.has(node) : undefined,
       { node },
     ]);
   }),
-  ichor_etcd_member_healthy: ofNodes('1 if etcd on the control plane is healthy.', ({ facts }) => {
+  ichor_etcd_member_healthy: nodeMetric('1 if etcd on the control plane is healthy.', ({ facts }) => {
     const etcd = valueOf(facts.etcd);
     return etcd && etcd.kind === 'member' && etcd.healthy;
   }),
-  ichor_certificate_expiry_timestamp_seconds: ofSight(
+  ichor_certificate_expiry_timestamp_seconds: pollMetric(
     'When a CA, or a certificate of a node, expires.',
     ['certificate', 'node'],
     ({ certificates }) =>
@@ -146,16 +154,16 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     labels: ['revision'],
     samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
   },
-  ichor_backups: ofCluster(
+  ichor_backups: clusterMetric(
     'Backups that exist, except those that their bundle does not decrypt.',
     (sight) => backupsOf(sight)?.length,
   ),
-  ichor_backup_timestamp_seconds: ofCluster('When the newest backup was taken.', (sight) =>
+  ichor_backup_timestamp_seconds: clusterMetric('When the newest backup was taken.', (sight) =>
     seconds(backupsOf(sight)?.[0]?.takenAt),
   ),
-  ichor_backup_size_bytes: ofCluster('The size of the newest backup.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
-  ichor_backup_max_age_seconds: ofCluster('`backup.maxAge`.', ({ spec }) => seconds(spec.backup?.maxAgeMs)),
-  ichor_backup_period_seconds: ofCluster('How often a backup is scheduled.', ({ spec }) =>
+  ichor_backup_size_bytes: clusterMetric('The size of the newest backup.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
+  ichor_backup_max_age_seconds: clusterMetric('`backup.maxAge`.', ({ spec }) => seconds(spec.backup?.maxAgeMs)),
+  ichor_backup_period_seconds: clusterMetric('How often a backup is scheduled.', ({ spec }) =>
     seconds(backupPeriodMs(spec)),
   ),
 };

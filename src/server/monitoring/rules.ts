@@ -10,7 +10,7 @@ interface Rule {
 }
 
 /** Longer `for` durations, since applying a changed file or taking a backup takes time. */
-const PATIENCE: Readonly<Record<string, string>> = {
+const FOR_DURATIONS: Readonly<Record<string, string>> = {
   Drift: '30m',
   GitOpsNotInSync: '15m',
   BackupOld: '15m',
@@ -20,11 +20,11 @@ const ABOUT =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
 
 /** These rules drop the `instance` label, so that an alert continues when another replica takes over. */
-function ofClusters(): readonly Rule[] {
+function clusterRules(): readonly Rule[] {
   const known = Object.entries(PROBLEMS).map(([name, summary]) => ({
     alert: `Ichor${name}`,
     expr: `max by (cluster, node, subject, severity) (ichor_problem{problem="${name}"})`,
-    for: PATIENCE[name] ?? '3m',
+    for: FOR_DURATIONS[name] ?? '3m',
     annotations: { summary, description: `${ABOUT}: ${summary}` },
   }));
   const ofTasks = {
@@ -39,7 +39,7 @@ function ofClusters(): readonly Rule[] {
   return [...known, ofTasks];
 }
 
-const OF_SERVICE: readonly Rule[] = [
+const SERVICE_RULES: readonly Rule[] = [
   {
     alert: 'IchorWatchAbsent',
     expr: 'absent(ichor_build_info)',
@@ -108,8 +108,8 @@ export function alertRules(): {
 } {
   return {
     groups: [
-      { name: 'ichor-clusters', rules: ofClusters() },
-      { name: 'ichor-service', rules: OF_SERVICE },
+      { name: 'ichor-clusters', rules: clusterRules() },
+      { name: 'ichor-service', rules: SERVICE_RULES },
     ],
   };
 }

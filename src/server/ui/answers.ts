@@ -7,7 +7,7 @@ import type { Host } from '../../app/environment/host.ts';
 import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { bounded } from '../../app/watch/bounded.ts';
 import type { Opened } from '../../app/watch/session.ts';
-import { troubleOf, type ClusterState, type Sight } from '../../app/watch/state.ts';
+import { troubleOf, type ClusterState, type PollResult } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
@@ -27,7 +27,7 @@ import {
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
 import { differenceOf, planView } from './plan-view.ts';
-import { perObject, Recent } from './recent.ts';
+import { perObject, ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
@@ -44,25 +44,25 @@ export interface ViewSources {
 }
 
 /** Poll interval for another replica's cluster while its page is open. */
-const ELSEWHERE_MS = 15_000;
+const OTHER_REPLICA_POLL_MS = 15_000;
 /** After this time, the fleet page drops the last observation of another replica's cluster. */
 const FORGET_MS = 2 * 60_000;
 const NODE_MS = 2_000;
 const USAGE_MS = 15_000;
 const DOCTOR_MS = 60_000;
-const PATIENCE_MS = 2 * 60_000;
-const FLEET_PATIENCE_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 2 * 60_000;
+const FLEET_TIMEOUT_MS = 2_000;
 
 export class Answers {
   readonly #sources: ViewSources;
   readonly #runs: RunReader;
-  readonly #looks: Recent<unknown>;
-  readonly #details: Recent<MachineDetails>;
-  readonly #logs: Recent<LogTail>;
-  readonly #boots: Recent<model.BootsView>;
-  readonly #diagnoses: Recent<model.DoctorView>;
-  readonly #loads: Recent<ReadonlyMap<string, NodeLoad | undefined>>;
-  readonly #pods: Recent<model.PodsView>;
+  readonly #looks: ExpiringCache<unknown>;
+  readonly #details: ExpiringCache<MachineDetails>;
+  readonly #logs: ExpiringCache<LogTail>;
+  readonly #boots: ExpiringCache<model.BootsView>;
+  readonly #diagnoses: ExpiringCache<model.DoctorView>;
+  readonly #loads: ExpiringCache<ReadonlyMap<string, NodeLoad | undefined>>;
+  readonly #pods: ExpiringCache<model.PodsView>;
   readonly #history: History;
   readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #askedAt = new Map<string, number>();
@@ -73,13 +73,13 @@ export class Answers {
     this.#sources = sources;
     this.#runs = new RunReader(surroundings, wall);
     this.#redactors = createRedactors(wall);
-    this.#looks = new Recent(wall);
-    this.#details = new Recent(wall);
-    this.#logs = new Recent(wall);
-    this.#boots = new Recent(wall);
-    this.#diagnoses = new Recent(wall);
-    this.#loads = new Recent(wall);
-    this.#pods = new Recent(wall);
+    this.#looks = new ExpiringCache(wall);
+    this.#details = new ExpiringCache(wall);
+    this.#logs = new ExpiringCache(wall);
+    this.#boots = new ExpiringCache(wall);
+    this.#diagnoses = new ExpiringCache(wall);
+    this.#loads = new ExpiringCache(wall);
+    this.#pods = new ExpiringCache(wall);
     this.#history = new History(surroundings.clock);
     sources.watch.subscribe((event) => this.#history.note(event));
   }
@@ -88,7 +88,10 @@ export class Answers {
     const { watch, surroundings, version } = this.#sources;
     const clusters = this.#states().map(async (state) => {
       const summary = clusterSummary(state, await this.#soon(() => this.#runs.current(state.name)));
-      return (await this.#soon(() => this.redacted(state.name, summary))) ?? clusterSummary(unseen(state), undefined);
+      return (
+        (await this.#soon(() => this.redacted(state.name, summary))) ??
+        clusterSummary(withoutObservation(state), undefined)
+      );
     });
     const notes =
       watch.sourceError === undefined ? [] : [troubleNote(watch.sourceError, 'The files may be out of date: ')];
@@ -97,7 +100,8 @@ export class Answers {
 
   async nodes(): Promise<model.NodesView> {
     const lists = this.#states().map(
-      async (state) => (await this.#soon(() => this.redacted(state.name, nodesOf(state)))) ?? nodesOf(unseen(state)),
+      async (state) =>
+        (await this.#soon(() => this.redacted(state.name, nodesOf(state)))) ?? nodesOf(withoutObservation(state)),
     );
     return { nodes: (await Promise.all(lists)).flat() };
   }
@@ -225,7 +229,7 @@ export class Answers {
   #soon<T>(answer: () => Promise<T>): Promise<T | undefined> {
     const bound = {
       clock: this.#sources.wall,
-      ms: FLEET_PATIENCE_MS,
+      ms: FLEET_TIMEOUT_MS,
       signal: new AbortController().signal,
       what: 'it',
     };
@@ -236,7 +240,7 @@ export class Answers {
     const { watch, wall } = this.#sources;
     const isRecent = ({ name }: ClusterState): boolean =>
       monotonic(wall) - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
-    return watch.states().map((state) => (state.isMine || isRecent(state) ? state : unseen(state)));
+    return watch.states().map((state) => (state.isMine || isRecent(state) ? state : withoutObservation(state)));
   }
 
   /** Returns a cluster's state, and triggers a poll if another replica owns it. */
@@ -249,13 +253,15 @@ export class Answers {
 
   #look(name: string): Promise<unknown> {
     const { watch, wall } = this.#sources;
-    return this.#looks.get([name], ELSEWHERE_MS, async () => {
+    return this.#looks.get([name], OTHER_REPLICA_POLL_MS, async () => {
       await watch.look(name);
       this.#askedAt.set(name, monotonic(wall));
     });
   }
 
-  async #seen(name: string): Promise<{ readonly state: ClusterState; readonly sight: Sight; readonly opened: Opened }> {
+  async #seen(
+    name: string,
+  ): Promise<{ readonly state: ClusterState; readonly sight: PollResult; readonly opened: Opened }> {
     const current = (): ClusterState | undefined => this.#states().find((one) => one.name === name);
     const known = this.#state(name);
     if (current()?.sight === undefined && (known.error === undefined || !known.isMine)) await this.#look(name);
@@ -268,17 +274,17 @@ export class Answers {
   }
 
   #ask<T>({ host }: Opened, what: string, task: (own: Host) => Promise<T>): Promise<T> {
-    const bound = { clock: this.#sources.wall, ms: PATIENCE_MS, signal: host.signal, what };
+    const bound = { clock: this.#sources.wall, ms: REQUEST_TIMEOUT_MS, signal: host.signal, what };
     return bounded(bound, (signal) => task({ ...host, signal, say() {} }));
   }
 }
 
 /** Strips all observed data from the state. */
-function unseen(state: ClusterState): ClusterState {
+function withoutObservation(state: ClusterState): ClusterState {
   return { ...state, sight: undefined, error: undefined, reports: {}, apply: undefined };
 }
 
-function nodeOf({ observation, spec }: Sight, node: string): NodeObservation {
+function nodeOf({ observation, spec }: PollResult, node: string): NodeObservation {
   const seen = nodeIn(observation, node);
   if (seen === undefined) throw new IchorError('not-found', `${spec.name} has no node ${node}`);
   return seen;

@@ -1,8 +1,8 @@
 /** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
 import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
-import { healthOf, nodeRows, type HealthScene } from '../../app/views/health.ts';
-import { shortCommit, troubleText, type ClusterState, type Sight, type Trouble } from '../../app/watch/state.ts';
+import { healthOf, nodeRows, type HealthViewInput } from '../../app/views/health.ts';
+import { shortCommit, troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
@@ -26,11 +26,11 @@ import type {
 import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
 
-function sceneOf({ spec, observation, conditions, causes }: Sight): HealthScene {
+function sceneOf({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes };
 }
 
-const seenNodes = perObject((sight: Sight): readonly NodeSummary[] => {
+const seenNodes = perObject((sight: PollResult): readonly NodeSummary[] => {
   const specs = new Map(sight.spec.nodes.map((one) => [one.name, one]));
   const seen = new Map(sight.observation.nodes.map((one) => [one.node, one]));
   return nodeRows(sceneOf(sight), sight.observation.nodes).map(
@@ -81,7 +81,7 @@ export function causeNote({ severity, summary, remedy }: Cause): Note {
   return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
 }
 
-const seenNotes = perObject((sight: Sight): readonly Note[] => [
+const seenNotes = perObject((sight: PollResult): readonly Note[] => [
   ...listedCauses(sight.causes).map(causeNote),
   ...sortConditions(sight.conditions, sight.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
@@ -187,7 +187,7 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
 };
 const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
 
-export function clusterView(state: ClusterState, sight: Sight): ClusterView {
+export function clusterView(state: ClusterState, sight: PollResult): ClusterView {
   const { spec, observation, conditions } = sight;
   const nodes = seenNodes(sight);
   const { vip } = spec.network;
@@ -220,7 +220,7 @@ export function clusterView(state: ClusterState, sight: Sight): ClusterView {
   };
 }
 
-const addonsOf = perObject(({ spec, observation }: Sight): ClusterView['addons'] => {
+const addonsOf = perObject(({ spec, observation }: PollResult): ClusterView['addons'] => {
   const recipes = wantedRecipes(spec, observation);
   return addonRows(observation).map(({ name, version, owner, state: word, tone }) => {
     const { title = name } = recipes.find((recipe) => recipe.name === name) ?? {};
@@ -228,7 +228,7 @@ const addonsOf = perObject(({ spec, observation }: Sight): ClusterView['addons']
   });
 });
 
-function etcdView({ inventory: { etcd }, observation }: Sight): ClusterView['etcd'] {
+function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView['etcd'] {
   if (etcd.size === 0)
     return etcd.exists === undefined
       ? { word: 'not seen', tone: 'idle', detail: 'no node reports a member' }
@@ -245,7 +245,7 @@ function etcdView({ inventory: { etcd }, observation }: Sight): ClusterView['etc
 
 const EXPIRY_TONES = { valid: 'good', expiring: 'warning', expired: 'bad', revoked: 'bad' } as const;
 
-export function protectionView({ backups, certificates, causes, observation }: Sight): ProtectionView {
+export function protectionView({ backups, certificates, causes, observation }: PollResult): ProtectionView {
   const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
   return {
     place: backups.kind === 'read' ? backups.source : undefined,

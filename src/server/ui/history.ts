@@ -3,7 +3,7 @@ import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
 import type { Clock } from '../../base/system.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import { nextStanding, without, type Alert, type Standing } from '../alerts/alert.ts';
+import { nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
 import type { AlertsView, AlertView } from './model.ts';
 
 const MOST_ENDED = 50;
@@ -11,7 +11,7 @@ const MOST_ENDED = 50;
 /** Shorter problems are shown but not kept in the history. A node that dies during an observation fails many checks once. */
 const KEPT_AFTER_MS = 60_000;
 
-interface Remembered extends Standing {
+interface Remembered extends AlertState {
   readonly watchedSince: number;
   readonly ended: readonly (Alert & { readonly endedAt: number })[];
   readonly macs: ReadonlyMap<string, readonly string[] | undefined>;
@@ -72,7 +72,7 @@ export class History {
   #update(state: ClusterState): void {
     const now = this.#clock.now();
     const before = this.#of(state.name, now);
-    const { firing, pending } = nextStanding(before, {
+    const { firing, pending } = nextAlertState(before, {
       state,
       problems: problemsOf(state),
       now,

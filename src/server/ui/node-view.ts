@@ -1,7 +1,7 @@
 /** Builds a node's web view from its observation and on-demand details. */
 import type { LogTail, MachineDetails } from '../../app/nodes/node-details.ts';
 import { groupBy } from '../../base/node-names.ts';
-import type { Sight } from '../../app/watch/state.ts';
+import type { PollResult } from '../../app/watch/state.ts';
 import {
   valueOf,
   type NodeFacts,
@@ -12,7 +12,7 @@ import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts
 import { causeNote } from './cluster-view.ts';
 import { nodeUsage } from './usage-view.ts';
 
-export function nodeView(sight: Sight, seen: NodeObservation, details: MachineDetails): NodeView {
+export function nodeView(sight: PollResult, seen: NodeObservation, details: MachineDetails): NodeView {
   const { facts } = seen;
   const { memory } = details;
   return {

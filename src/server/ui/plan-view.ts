@@ -1,9 +1,9 @@
 /** Builds the plan's web view: outcomes and risks as in the terminal, plus all differences and steps. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { effectOf, goalOf, nothingText, outcomeRows } from '../../app/views/plan-outcomes.ts';
+import { effectOf, goalOf, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import { namesIn, type PlanScene } from '../../app/views/plan-scene.ts';
-import type { Sight } from '../../app/watch/state.ts';
+import { namesIn, type PlanViewInput } from '../../app/views/plan-scene.ts';
+import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
@@ -22,7 +22,7 @@ import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { perObject } from './recent.ts';
 
 /** Shows `in sync` only if every node was compared. */
-export function planBadge({ plan, observation }: Sight): Badge {
+export function planBadge({ plan, observation }: PollResult): Badge {
   if (plan.steps.length > 0) return { word: `${counted(plan.steps.length, 'step')} to run`, tone: 'warning' };
   if (plan.held !== undefined) return { word: 'waits for its window', tone: 'warning' };
   if (!isEmpty(plan))
@@ -36,9 +36,9 @@ export function planBadge({ plan, observation }: Sight): Badge {
     : { word: 'in sync', tone: 'good' };
 }
 
-export const planView = perObject((sight: Sight): PlanView => {
+export const planView = perObject((sight: PollResult): PlanView => {
   const { plan, spec: cluster, observation } = sight;
-  const scene: PlanScene = { plan, cluster, observation, isVerbose: true };
+  const scene: PlanViewInput = { plan, cluster, observation, isVerbose: true };
   const hasSteps = plan.steps.length > 0;
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
   return {
@@ -62,9 +62,9 @@ export const planView = perObject((sight: Sight): PlanView => {
   };
 });
 
-function headlineOf(scene: PlanScene): string {
+function headlineOf(scene: PlanViewInput): string {
   if (scene.plan.steps.length > 0) return goalOf(scene).replace(/^./, (first) => first.toUpperCase());
-  return isEmpty(scene.plan) ? nothingText(scene) : 'Nothing runs now, but the cluster differs from the file.';
+  return isEmpty(scene.plan) ? emptyPlanText(scene) : 'Nothing runs now, but the cluster differs from the file.';
 }
 
 function impactTone(impact: Impact): Tone {
@@ -72,7 +72,7 @@ function impactTone(impact: Impact): Tone {
   return impact === 'destroys' || impact === 'reinstall' ? 'bad' : 'warning';
 }
 
-function riskSections(scene: PlanScene): PlanView['risks'] {
+function riskSections(scene: PlanViewInput): PlanView['risks'] {
   const { plan } = scene;
   const risks = risksOf(scene);
   const rows = (own: readonly RiskRow[]): readonly Row[] => own.map(({ label, text, note }) => ({ label, text, note }));
@@ -110,7 +110,7 @@ export function differenceOf(difference: ConfigDifference): Difference {
   };
 }
 
-function differencesOf(scene: PlanScene): PlanView['differences'] {
+function differencesOf(scene: PlanViewInput): PlanView['differences'] {
   const { plan, cluster, observation } = scene;
   const steps = groupBy([...plan.steps, ...(plan.held ?? []).map(({ step }) => step)], ({ node }) => node);
   const changed = observation.nodes.map(({ node, facts }) => {

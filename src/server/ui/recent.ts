@@ -1,7 +1,7 @@
 /** A short-lived cache for expensive requests. Concurrent callers share one fetch, and failures are cached too. */
 import { monotonic, type Clock } from '../../base/system.ts';
 
-export class Recent<T> {
+export class ExpiringCache<T> {
   readonly #clock: Clock;
   readonly #kept = new Map<string, { readonly answer: Promise<T>; until: number }>();
 

@@ -124,7 +124,7 @@ export class RunFold {
 }
 
 /** Badges for the final steps of a network boot. */
-const RESTS: Readonly<Partial<Record<BootStep, Badge>>> = {
+const FINAL_STEP_BADGES: Readonly<Partial<Record<BootStep, Badge>>> = {
   installed: { word: 'done', tone: 'good' },
   'told-disk': { word: 'done', tone: 'good' },
   maintenance: { word: 'waiting', tone: 'warning' },
@@ -142,7 +142,7 @@ export function bootsView(timelines: Timelines, now: number): BootsView {
     const badge: Badge =
       stuck !== undefined
         ? { word: 'stuck', tone: 'bad' }
-        : (RESTS[last.step] ?? (goesOn ? STEPS.working : STEPS.waiting));
+        : (FINAL_STEP_BADGES[last.step] ?? (goesOn ? STEPS.working : STEPS.waiting));
     const symptom = stuck?.symptom === undefined ? '' : `; see \`ichor doctor netboot ${stuck.symptom}\``;
     const spans = steps.map(({ step, time, detail }, index): Span => ({
       ...(index === steps.length - 1 ? badge : STEPS.done),

@@ -7,7 +7,7 @@ import type { RunEvent } from '../../lifecycle/core/index.ts';
 import { bindEvent } from '../../lifecycle/subjects.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
-import { Recent } from './recent.ts';
+import { ExpiringCache } from './recent.ts';
 import { RunFold, runSummary, type RunEnds } from './run-view.ts';
 
 const MOST_RUNS = 100;
@@ -20,9 +20,9 @@ export class RunReader {
   readonly #journal: Journal;
   readonly #clock: Clock;
   readonly #isSimulated: boolean;
-  readonly #ids: Recent<readonly string[]>;
-  readonly #events: Recent<readonly RunEvent[]>;
-  readonly #silent: Recent<readonly RunEvent[]>;
+  readonly #ids: ExpiringCache<readonly string[]>;
+  readonly #events: ExpiringCache<readonly RunEvent[]>;
+  readonly #silent: ExpiringCache<readonly RunEvent[]>;
   /** Keyed by cluster, then run id. Null marks records that are not a run, such as a boot server's. */
   readonly #ends = new Map<string, Map<string, RunEnds | null>>();
   readonly #folds = new Map<string, { readonly fold: RunFold; isWhole: boolean }>();
@@ -32,9 +32,9 @@ export class RunReader {
     this.#journal = store.journal;
     this.#isSimulated = simulated !== undefined;
     this.#clock = clock;
-    this.#ids = new Recent(wall);
-    this.#events = new Recent(wall);
-    this.#silent = new Recent(wall);
+    this.#ids = new ExpiringCache(wall);
+    this.#events = new ExpiringCache(wall);
+    this.#silent = new ExpiringCache(wall);
   }
 
   async current(cluster: string): Promise<RunSummary | undefined> {

@@ -1,31 +1,31 @@
 /** Load, memory, uptime and etcd's size for the page, and a node's pods. */
 import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
-import type { Sight } from '../../app/watch/state.ts';
+import type { PollResult } from '../../app/watch/state.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 
 /** Limits load queries, so that an open page does not double the cost of watching a large cluster. */
-const MOST_ASKED = 100;
+const MAX_LOAD_QUERIES = 100;
 
 /** The nodes that are asked for their load, control planes first. */
-export function askedForLoad({ evidence }: Sight): readonly string[] {
+export function askedForLoad({ evidence }: PollResult): readonly string[] {
   return evidence.nodes
     .toSorted((left, right) => Number(right.isControlPlane) - Number(left.isControlPlane))
-    .slice(0, MOST_ASKED)
+    .slice(0, MAX_LOAD_QUERIES)
     .map(({ name }) => name);
 }
 
-export function usageView(sight: Sight, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
+export function usageView(sight: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
   const { nodes } = sight.evidence;
-  const text = `Load and uptime are read from ${MOST_ASKED} nodes. For any other node, open its page.`;
+  const text = `Load and uptime are read from ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')
       .map(({ name }) => nodeUsage(sight, name, loads.get(name))),
-    notes: nodes.length > MOST_ASKED ? [{ tone: 'idle', text }] : [],
+    notes: nodes.length > MAX_LOAD_QUERIES ? [{ tone: 'idle', text }] : [],
   };
 }
 
-export function nodeUsage({ evidence }: Sight, name: string, load: NodeLoad | undefined): NodeUsage {
+export function nodeUsage({ evidence }: PollResult, name: string, load: NodeLoad | undefined): NodeUsage {
   const { memory, etcd, config, facts } = evidence.nodes.find((node) => node.name === name) ?? {};
   const cpu = evidence.kubernetes?.nodes.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
   return {

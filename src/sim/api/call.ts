@@ -30,14 +30,14 @@ export interface Served {
   readonly simulation: Simulation;
   /** The machine that the client connected to. */
   readonly machine: string;
-  readonly stores: StoreShelf;
+  readonly stores: ResourceStores;
   readonly streams: StreamCount;
   /** The caller, if the transport knows it in advance. Otherwise it comes from each call's context. */
   readonly peer?: Peer;
 }
 
 /** The COSI stores of all machines, one per boot. */
-export class StoreShelf {
+export class ResourceStores {
   readonly #stores = new Map<string, { readonly bootId: string; readonly store: ResourceStore }>();
 
   of(view: RunningView): ResourceStore {
@@ -197,7 +197,7 @@ async function* guardedStream<M extends object>(
       if (call.simulation.view(call.machine).machine.isSilent) await hang(context.signal);
       yield address === undefined ? message : { ...message, metadata: { hostname: address } };
       count += 1;
-      if (fault?.kind === 'cut-stream' && count >= fault.afterMessages) breakOff(peerOf(served, context));
+      if (fault?.kind === 'cut-stream' && count >= fault.afterMessages) breakConnection(peerOf(served, context));
       if (fault?.kind === 'end-stream' && count >= fault.afterMessages) return;
     }
     await afterEffect(call, fault, context);
@@ -220,7 +220,7 @@ async function enter(invocation: Invocation): Promise<{ readonly call: Call; rea
   const fault = simulation.faults.next(machine, name.method);
   if (fault?.kind === 'silent' || simulation.view(machine).machine.isSilent) await hang(context.signal);
   await sleep(simulation.clock, fault?.kind === 'slow' ? fault.ms : simulation.latencies.call, context.signal);
-  if (fault?.kind === 'broken') breakOff(peerOf(served, context));
+  if (fault?.kind === 'broken') breakConnection(peerOf(served, context));
   if (fault?.kind === 'refused') throw new ConnectError(fault.message, CODES[fault.code]);
   const call = callOn(invocation, machine);
   const refusal = checkAccess(call.view(), call.caller, name);
@@ -232,7 +232,7 @@ async function afterEffect(call: Call, fault: CallFault | undefined, context: Ha
   if (fault?.kind === 'reply-held' || fault?.kind === 'reply-lost')
     call.simulation.faults.announce({ machine: call.machine, method: call.name.method, fault });
   if (fault?.kind === 'reply-held') await call.simulation.faults.untilReleased(context.signal);
-  if (fault?.kind === 'reply-lost') breakOff(peerOf(call.served, context));
+  if (fault?.kind === 'reply-lost') breakConnection(peerOf(call.served, context));
 }
 
 function callOn({ served, context, name }: Invocation, machine: string): Call {
@@ -280,7 +280,7 @@ function peerOf(served: Served, context: HandlerContext): Peer {
   return served.peer ?? context.values.get(PEER_KEY);
 }
 
-function breakOff(peer: Peer): never {
+function breakConnection(peer: Peer): never {
   peer.break();
   throw unreachable('error reading from server: EOF');
 }

@@ -1,7 +1,7 @@
 /** The caller: anonymous (maintenance), or with the roles of a client certificate. */
 import type { X509Certificate } from 'node:crypto';
 import { knowsRole, type TalosVersion } from '../versions.ts';
-import type { CertificateBook } from './certificate-book.ts';
+import type { CertificateCache } from './certificate-book.ts';
 
 export type Caller =
   | { readonly kind: 'anonymous' }
@@ -22,16 +22,16 @@ export type CertificateVerdict =
         | 'bad certificate';
     };
 
-interface Judging {
+interface TrustContext {
   readonly authorities: readonly string[];
   readonly nowMs: number;
-  readonly book: CertificateBook;
+  readonly book: CertificateCache;
 }
 
 /** Checks a client certificate as a configured node does. */
 export function judgeClientCertificate(
   pem: string | undefined,
-  { authorities, nowMs, book }: Judging,
+  { authorities, nowMs, book }: TrustContext,
 ): CertificateVerdict {
   if (pem === undefined) return { kind: 'refused', alert: 'certificate required' };
   const certificate = book.read(pem);

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
-export class CertificateBook {
+export class CertificateCache {
   readonly #read = new Map<string, X509Certificate>();
   readonly #issued = new Map<string, Map<string, boolean>>();
   readonly #held = new Map<string, Map<string, boolean>>();

@@ -25,7 +25,7 @@ const SERVICE = 'cosi.resource.State';
 export function stateService(served: Served): ServiceImpl<typeof State> {
   const name = (method: string): { service: string; method: string } => ({ service: SERVICE, method });
   const refuseWrite = (call: Call): never => {
-    const isPlainRefusal = !isStranger(call);
+    const isPlainRefusal = !lacksWriteAccess(call);
     throw new ConnectError(isPlainRefusal ? 'write access is not allowed' : 'not authorized', Code.PermissionDenied);
   };
   return {
@@ -47,7 +47,7 @@ export function stateService(served: Served): ServiceImpl<typeof State> {
     watch: streaming(served, name('Watch'), watch),
     create: plain(served, name('Create'), refuseWrite),
     update: plain(served, name('Update'), (call, request) => {
-      if (request.options === undefined && !isStranger(call))
+      if (request.options === undefined && !lacksWriteAccess(call))
         throw new ConnectError('runtime error: invalid memory address or nil pointer dereference', Code.Internal);
       return refuseWrite(call);
     }),
@@ -56,7 +56,7 @@ export function stateService(served: Served): ServiceImpl<typeof State> {
 }
 
 /** Whether the caller lacks write permission. The small maintenance server makes no such distinction (recordings 03, 08). */
-function isStranger(call: Call): boolean {
+function lacksWriteAccess(call: Call): boolean {
   const view = call.view();
   const isSmallServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);
   return !isSmallServer && !isAdmin(view, call.caller);

@@ -11,7 +11,7 @@ import { encodeSnapshot, readDatabase } from '../cluster/etcd-database.ts';
 import {
   hasQuorum,
   isServed,
-  LEAVE_PATIENCE_MS,
+  LEAVE_TIMEOUT_MS,
   listedMembers,
   moveLeadership,
   raiseAlarms,
@@ -151,7 +151,7 @@ export async function leaveCluster(call: Call): Promise<Record<string, never>> {
     const { member, cluster } = localEtcd(call) ?? (await hang(call.signal));
     const why = whyNotRemoved(cluster.etcd, member.id);
     if (why === undefined) break;
-    if (why !== UNHEALTHY || call.simulation.clock.now() - since >= LEAVE_PATIENCE_MS)
+    if (why !== UNHEALTHY || call.simulation.clock.now() - since >= LEAVE_TIMEOUT_MS)
       throw new ConnectError(`failed to leave cluster: ${removalText(member.id, why)}`, Code.Unknown);
     await sleep(call.simulation.clock, LEAVE_PERIOD_MS, call.signal);
   }
@@ -217,14 +217,14 @@ interface LocalEtcd {
 }
 
 /** Methods that do not hang without quorum, because the member answers or refuses them locally. */
-const WITHOUT_MAJORITY = ['etcd status', 'etcd snapshot', 'etcd leave', 'etcd remove member'];
+const ANSWERED_WITHOUT_QUORUM = ['etcd status', 'etcd snapshot', 'etcd leave', 'etcd remove member'];
 
 /** Returns this node's etcd member. Hangs if there is none and, for most methods, if etcd has no quorum. */
 export async function requireEtcd(call: Call, what: string): Promise<LocalEtcd> {
   requireControlPlane(call, what);
   const local = localEtcd(call);
   if (local === undefined) return hang(call.signal);
-  return hasQuorum(local.cluster.etcd) || WITHOUT_MAJORITY.includes(what) ? local : hang(call.signal);
+  return hasQuorum(local.cluster.etcd) || ANSWERED_WITHOUT_QUORUM.includes(what) ? local : hang(call.signal);
 }
 
 function localEtcd(call: Call): LocalEtcd | undefined {

@@ -177,7 +177,7 @@ export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ac
   await pullImage(call, request.image, (why) => refusedInstaller(request.image, why));
   const { run } = call.view();
   const isUnchecked = request.force || (request.preserve && preserveSkipsEtcdChecks(run.version));
-  if (run.config?.facts.role === 'controlplane' && !isUnchecked) await askEtcdMembers(call);
+  if (run.config?.facts.role === 'controlplane' && !isUnchecked) await checkEtcdMembers(call);
   const image = imageOf(request.image, run.image, call.view().world.images);
   const actorId = call.act((turn) =>
     startSequence(turn, 'upgrade', {
@@ -195,7 +195,7 @@ function refusedInstaller(image: string, why: string): ConnectError {
 /** How long Talos waits for one member to answer. */
 const MEMBER_ANSWER_MS = 15_000;
 
-async function askEtcdMembers(call: Call): Promise<void> {
+async function checkEtcdMembers(call: Call): Promise<void> {
   const refusal = (why: string): ConnectError =>
     new ConnectError(`error validating etcd for upgrade: ${why}`, Code.Unknown);
   const etcd = call.view().cluster?.etcd;

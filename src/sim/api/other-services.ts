@@ -22,7 +22,7 @@ import type { DiskDefinition } from '../definition.ts';
 import { diskType, presentDisks } from '../machine/disk-selector.ts';
 import { partitionName, type Partition } from '../machine/disk-content.ts';
 import { startInstaller, installerExitCode, logUnstartedInstaller } from '../machine/lifecycle-installer.ts';
-import type { InstallerOrder, Machine } from '../machine/state.ts';
+import type { InstallerRequest, Machine } from '../machine/state.ts';
 import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { contentOf } from '../machine/volumes.ts';
@@ -201,7 +201,7 @@ function refuseSecondInstaller(call: Call): void {
 }
 
 /** Runs the installer; a node runs only one at a time. It continues if the caller disconnects, and only a reboot stops it. */
-async function* runInstaller(call: Call, order: InstallerOrder): AsyncGenerator<LifecycleReply> {
+async function* runInstaller(call: Call, order: InstallerRequest): AsyncGenerator<LifecycleReply> {
   const error = call.act((turn) => startInstaller(turn, order));
   const exitCode = installerExitCode(call.view().machine, error);
   yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };

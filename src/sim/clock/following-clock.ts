@@ -19,15 +19,15 @@ export function createFollowingClock(address: SocketAddress, speed: number): Clo
   return clock;
 }
 
-interface Waiting {
+interface PendingTimer {
   readonly ms: number;
   readonly callback: () => void;
   /** Replaced when the timer moves to another clock. */
   cancel: () => void;
 }
 
-interface PlacedTimer extends Timer {
-  readonly waiting: Waiting;
+interface ScheduledTimer extends Timer {
+  readonly waiting: PendingTimer;
 }
 
 class FollowingTime implements Clock {
@@ -35,9 +35,9 @@ class FollowingTime implements Clock {
   readonly #speed: number;
   readonly #socket: Socket;
   readonly #watch: EventLoopWatch = watchEventLoop();
-  readonly #timers = new Timers<PlacedTimer>();
+  readonly #timers = new Timers<ScheduledTimer>();
   /** Timers set between polls. They start at the next poll, which supplies the current time. */
-  readonly #unplaced = new Set<Waiting>();
+  readonly #unplaced = new Set<PendingTimer>();
   #now: number = wallClock.now();
   /** The simulation's time minus this clock's time. */
   #offset: number | undefined;
@@ -63,7 +63,7 @@ class FollowingTime implements Clock {
 
   setTimer(ms: number, callback: () => void): () => void {
     if (this.#wall !== undefined) return this.#wall.setTimer(ms, callback);
-    const waiting: Waiting = { ms: Math.ceil(Math.max(0, ms)), callback, cancel: () => undefined };
+    const waiting: PendingTimer = { ms: Math.ceil(Math.max(0, ms)), callback, cancel: () => undefined };
     if (this.#isAsked) this.#place(waiting);
     else {
       if (this.#unplaced.size === 0) this.#say({ wake: true });
@@ -77,7 +77,7 @@ class FollowingTime implements Clock {
     };
   }
 
-  #place(waiting: Waiting): void {
+  #place(waiting: PendingTimer): void {
     const { ms, callback } = waiting;
     waiting.cancel = this.#timers.add({ at: this.#now + ms, callback, waiting });
   }

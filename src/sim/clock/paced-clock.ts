@@ -32,7 +32,7 @@ export interface FollowerState {
 }
 
 /** The maximum lag behind the wall clock that is caught up later. */
-const MOST_BEHIND_MS = 1_000;
+const MAX_LAG_MS = 1_000;
 /** Shorter waits are skipped, since the timer overhead would exceed them. */
 const SHORTEST_WAIT_MS = 0.5;
 
@@ -138,7 +138,7 @@ class PacedTime implements PacedClock {
 
   #wallUntil(time: number): number {
     const waitMs = this.#wallStart + (time - this.#start) / this.#speed - monotonic(wallClock);
-    if (waitMs < -MOST_BEHIND_MS) this.#wallStart += -MOST_BEHIND_MS - waitMs;
+    if (waitMs < -MAX_LAG_MS) this.#wallStart += -MAX_LAG_MS - waitMs;
     return waitMs;
   }
 

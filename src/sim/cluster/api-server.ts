@@ -6,7 +6,7 @@ import { hasQuorum, takesWrites } from './etcd.ts';
 import { restartKubeVip } from './kube-vip.ts';
 import { editNode, nodePatch, removeNode } from './node-edit.ts';
 import { withSyncStatus } from './gitops.ts';
-import { leaseObjects, nodeObjects, timeText, type ClusterMoment, type KubernetesObject } from './objects.ts';
+import { leaseObjects, nodeObjects, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 import type { Simulation } from '../simulation.ts';
 import { versionOfImage } from '../machine/start-problem.ts';
 import { listAt, textAt, treeAt } from '../machine/tree.ts';
@@ -17,13 +17,13 @@ import { pageOf } from './list-pages.ts';
 import { jobObjects } from './jobs.ts';
 import { longhornNodes, storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
-import { budgetObjects, deletePod, refusalOf } from './evictions.ts';
+import { budgetObjects, deletePod, evictionRefusal } from './evictions.ts';
 import { servedByKubelet } from './pod-logs.ts';
 import { podObjects, systemWorkloads } from './system-pods.ts';
-import { settlePods, storedWorkloads, workloadPods } from './workloads.ts';
+import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
-import { isTooLong, meetsUnreadableSecret } from './secret-objects.ts';
+import { isTooLong, readsUndecryptableSecret } from './secret-objects.ts';
 import { apiServices, endpointSlices } from './services.ts';
 import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
 
@@ -64,7 +64,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
     return status(403, 'Forbidden', `forbidden: User cannot ${request.method.toLowerCase()} path "${url.pathname}"`);
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');
-  if (meetsUnreadableSecret(simulation.view(machine), url.pathname))
+  if (readsUndecryptableSecret(simulation.view(machine), url.pathname))
     return status(
       500,
       'InternalError',
@@ -74,10 +74,10 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   if (!takesWrites(cluster.etcd) && needsSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
-    const moment = momentOf(simulation, machine);
-    if (moment !== undefined) settlePods(simulation, machine, moment);
+    const moment = currentClusterView(simulation, machine);
+    if (moment !== undefined) reconcilePods(simulation, machine, moment);
   }
-  const moment = momentOf(simulation, machine);
+  const moment = currentClusterView(simulation, machine);
   if (moment === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
   return request.method === 'GET' ? answerRead(moment, url) : answerWrite(simulation, machine, request, url);
 }
@@ -88,7 +88,7 @@ function needsSpace(method: string, url: URL): boolean {
   return method !== 'DELETE' || url.pathname.includes('/pods/');
 }
 
-function momentOf(simulation: Simulation, machine: string): ClusterMoment | undefined {
+function currentClusterView(simulation: Simulation, machine: string): ClusterSnapshot | undefined {
   const { cluster } = simulation.view(machine);
   const { clock, latencies } = simulation;
   return cluster === undefined ? undefined : { world: simulation.world(), cluster, now: clock.now(), latencies };
@@ -133,7 +133,7 @@ function versionOf(simulation: Simulation, machine: string): Readonly<Record<str
 }
 
 /** Listers for the kinds whose objects the cluster generates itself, in addition to stored ones. */
-const DERIVED: Readonly<Record<string, (moment: ClusterMoment) => readonly KubernetesObject[]>> = {
+const DERIVED: Readonly<Record<string, (moment: ClusterSnapshot) => readonly KubernetesObject[]>> = {
   nodes: nodeObjects,
   pods: (moment) => [...podObjects(moment), ...workloadPods(moment)],
   customresourcedefinitions: (moment) =>
@@ -162,7 +162,7 @@ const DERIVED: Readonly<Record<string, (moment: ClusterMoment) => readonly Kuber
   ],
 };
 
-function answerRead(moment: ClusterMoment, url: URL): ApiReply {
+function answerRead(moment: ClusterSnapshot, url: URL): ApiReply {
   const kinds = servedKinds(moment.cluster, moment.now);
   const discovery = answerDiscovery(url.pathname, kinds);
   if (discovery !== undefined) return json(200, discovery);
@@ -188,7 +188,7 @@ function answerRead(moment: ClusterMoment, url: URL): ApiReply {
 }
 
 function answerList(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   kind: ObjectKind,
   all: readonly KubernetesObject[],
   query: URLSearchParams,
@@ -204,7 +204,7 @@ function answerList(
 }
 
 /** Undefined for a kind that does not exist in this cluster. */
-function objectsOf(moment: ClusterMoment, kind: ObjectKind): readonly KubernetesObject[] | undefined {
+function objectsOf(moment: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
   if (kind.apiVersion.startsWith('longhorn.io/') && kind.plural === 'nodes') return longhornNodes(moment);
   if (kind.apiVersion.startsWith('metrics.k8s.io/')) return nodeMetrics(moment);
   return (
@@ -263,7 +263,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   if (conflict !== undefined) return conflict;
   if (method === 'DELETE' && path.kind.kind === 'Pod') {
     const { namespace = 'default', name = '' } = path;
-    const moment = momentOf(simulation, machine);
+    const moment = currentClusterView(simulation, machine);
     const pod = (moment === undefined ? [] : workloadPods(moment)).find(
       ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
     );
@@ -277,7 +277,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
     return simulation.act(machine, (turn) => deleteObject(turn, path))
       ? json(200, { kind: 'Status', apiVersion: 'v1', status: 'Success' })
       : status(404, 'NotFound', `${path.kind.plural} "${path.name ?? ''}" not found`);
-  const how = howOf(request);
+  const how = writeMode(request);
   if (how === undefined) return status(415, 'UnsupportedMediaType', 'the body of the request was in an unknown format');
   if (isTooLong(path, body)) return status(422, 'Invalid', 'data: Too long: may not be more than 1048576 bytes');
   const isDryRun = url.searchParams.get('dryRun') === 'All';
@@ -316,14 +316,14 @@ function answerHelm(simulation: Simulation, machine: string, body: string): ApiR
 
 function evict(simulation: Simulation, machine: string, pathname: string, body: string): ApiReply {
   const [, namespace = '', name = ''] = /\/namespaces\/([^/]+)\/pods\/([^/]+)\/eviction$/.exec(pathname) ?? [];
-  const moment = momentOf(simulation, machine);
+  const moment = currentClusterView(simulation, machine);
   const pods = moment === undefined ? [] : [...podObjects(moment), ...workloadPods(moment)];
   const pod = pods.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   if (moment === undefined || pod === undefined) return status(404, 'NotFound', `pods "${name}" not found`);
   const uid = textAt(parseBody(body), 'deleteOptions', 'preconditions', 'uid');
   if (uid !== undefined && uid !== pod.metadata['uid'])
     return status(409, 'Conflict', `pods "${name}": the UID in the precondition does not match the UID in record`);
-  const refusal = refusalOf(moment, pod);
+  const refusal = evictionRefusal(moment, pod);
   if (refusal === undefined) {
     simulation.act(machine, (turn) => deletePod(turn, namespace, name));
     return json(201, { kind: 'Status', apiVersion: 'v1', status: 'Success', code: 201 });
@@ -333,7 +333,7 @@ function evict(simulation: Simulation, machine: string, pathname: string, body: 
   return json(code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', reason, code, message, ...details });
 }
 
-function howOf({ method, contentType = '' }: ApiRequest): ObjectWrite['how'] | undefined {
+function writeMode({ method, contentType = '' }: ApiRequest): ObjectWrite['how'] | undefined {
   if (method === 'POST') return 'create';
   if (method === 'PUT') return 'replace';
   switch (contentType.split(';')[0]) {
@@ -349,14 +349,14 @@ function howOf({ method, contentType = '' }: ApiRequest): ObjectWrite['how'] | u
   }
 }
 
-interface AskedWrite {
+interface WriteRequest {
   readonly method: string;
   readonly path: ObjectPath;
   readonly body: string;
 }
 
 /** Checks preconditions: a POST needs an unused name, and a resourceVersion in a PUT, PATCH or DELETE must match. */
-function conflictOf(simulation: Simulation, machine: string, asked: AskedWrite): ApiReply | undefined {
+function conflictOf(simulation: Simulation, machine: string, asked: WriteRequest): ApiReply | undefined {
   const { method, path, body } = asked;
   const { cluster } = simulation.view(machine);
   const sent = body === '' ? undefined : parseBody(body);

@@ -1,7 +1,7 @@
 /** Extended node resources such as GPUs, and node metrics. Each exists only if its plugin or metrics-server is installed. */
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Device plugins: the image of the plugin or its operator, the resource it offers, and the name prefix of the driver extension it needs. */
 const PLUGINS = [
@@ -10,9 +10,9 @@ const PLUGINS = [
   { image: 'gpu-operator', resource: 'nvidia.com/gpu', extension: 'nvidia-container-toolkit' },
 ] as const;
 
-export function devicesOf(moment: ClusterMoment, node: KubernetesNode): Readonly<Record<string, string>> {
+export function devicesOf(moment: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
   const images = ['DaemonSet', 'Deployment']
-    .flatMap((kind) => writtenOf(moment, kind))
+    .flatMap((kind) => objectsOfKind(moment, kind))
     .map((set) => textAt(listAt(set, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '');
   return Object.fromEntries(
     PLUGINS.flatMap(({ image, resource, extension }) =>
@@ -25,8 +25,8 @@ export function devicesOf(moment: ClusterMoment, node: KubernetesNode): Readonly
 }
 
 /** The labels set by the node-feature-discovery that comes with NVIDIA's operator. */
-export function discoveredLabels(moment: ClusterMoment, node: KubernetesNode): Readonly<Record<string, string>> {
-  const isThere = writtenOf(moment, 'Deployment').some(
+export function discoveredLabels(moment: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
+  const isThere = objectsOfKind(moment, 'Deployment').some(
     (object) => textAt(object, 'metadata', 'name') === 'gpu-operator',
   );
   return isThere && 'nvidia.com/gpu' in devicesOf(moment, node)
@@ -35,7 +35,7 @@ export function discoveredLabels(moment: ClusterMoment, node: KubernetesNode): R
 }
 
 /** Resource names that contain a slash count as devices. */
-export function hasDevicesFor(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
+export function hasDevicesFor(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const offered = devicesOf(moment, node);
   const wanted = listAt(pod, 'spec', 'containers').flatMap((container) =>
     Object.keys(treeAt(container, 'resources', 'limits')),
@@ -44,14 +44,14 @@ export function hasDevicesFor(moment: ClusterMoment, pod: Tree, node: Kubernetes
 }
 
 /** Undefined if metrics-server is not installed, since nothing then serves the metrics API. */
-export function nodeMetrics(moment: ClusterMoment): readonly KubernetesObject[] | undefined {
-  if (!writtenOf(moment, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
+export function nodeMetrics(moment: ClusterSnapshot): readonly KubernetesObject[] | undefined {
+  if (!objectsOfKind(moment, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
     return undefined;
   return Object.values(moment.cluster.kubernetes.nodes)
     .filter((node) => readinessOf(node, moment.now, moment.latencies.nodeMonitorGrace) === 'True')
     .map(({ name }) => ({ metadata: { name }, usage: { cpu: '100m', memory: '1Gi' } }));
 }
 
-function writtenOf({ cluster }: ClusterMoment, kind: string): readonly Tree[] {
+function objectsOfKind({ cluster }: ClusterSnapshot, kind: string): readonly Tree[] {
   return Object.values(cluster.kubernetes.written).filter((object) => textAt(object, 'kind') === kind);
 }

@@ -70,7 +70,7 @@ export function bootstrapEtcd(etcd: EtcdCluster, member: EtcdMember): EtcdCluste
 
 /** `etcd leave` and a graceful reset try again only after this refusal (internal/pkg/etcd/etcd.go LeaveCluster). */
 export const UNHEALTHY = 'etcdserver: unhealthy cluster';
-export const LEAVE_PATIENCE_MS = 5 * 60_000;
+export const LEAVE_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * etcd's error text if it would refuse to remove the member (siderolabs/talos uses etcd's default, strict-reconfig-check; etcd
@@ -102,12 +102,12 @@ export function addLearner(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
   const others = etcd.members.map((other) =>
     other.machine === member.machine ? { ...other, machine: '', isUp: false } : other,
   );
-  return settle({ ...etcd, members: [...others, { ...member, isLearner: true }], raftIndex: etcd.raftIndex + 2 });
+  return electLeader({ ...etcd, members: [...others, { ...member, isLearner: true }], raftIndex: etcd.raftIndex + 2 });
 }
 
 export function updateMember(etcd: EtcdCluster, id: string, patch: Partial<EtcdMember>): EtcdCluster {
   const members = etcd.members.map((member) => (member.id === id ? { ...member, ...patch } : member));
-  return withStorage(settle({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
+  return withStorage(electLeader({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
 }
 
 /** The leader raises the storage version to the lowest member version. A downgrade ends when all members run the older version. */
@@ -119,7 +119,11 @@ function withStorage(etcd: EtcdCluster): EtcdCluster {
 }
 
 export function removeMember(etcd: EtcdCluster, id: string): EtcdCluster {
-  return settle({ ...etcd, members: etcd.members.filter((member) => member.id !== id), raftIndex: etcd.raftIndex + 1 });
+  return electLeader({
+    ...etcd,
+    members: etcd.members.filter((member) => member.id !== id),
+    raftIndex: etcd.raftIndex + 1,
+  });
 }
 
 /** The members in the order in which etcd lists them. */
@@ -137,7 +141,7 @@ export function moveLeadership(etcd: EtcdCluster, id: string): EtcdCluster {
 }
 
 /** Elects a new leader if the current one is down. Without quorum there is no leader. */
-function settle(etcd: EtcdCluster): EtcdCluster {
+function electLeader(etcd: EtcdCluster): EtcdCluster {
   if (!hasQuorum(etcd)) {
     const { leader: _, ...rest } = etcd;
     return rest;

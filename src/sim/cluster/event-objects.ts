@@ -5,13 +5,13 @@
 import { imageSpace } from '../machine/image-space.ts';
 import { seededUuid } from '../seeded.ts';
 import type { KubernetesNode } from './kubernetes.ts';
-import { isUnderPressure, timeText, type ClusterMoment, type KubernetesObject } from './objects.ts';
+import { isUnderPressure, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
-export function eventObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function eventObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return Object.values(moment.cluster.kubernetes.nodes).flatMap((node) => eventsOf(node, moment));
 }
 
-function eventsOf(node: KubernetesNode, moment: ClusterMoment): readonly KubernetesObject[] {
+function eventsOf(node: KubernetesNode, moment: ClusterSnapshot): readonly KubernetesObject[] {
   const machine = moment.world.machines[node.machine];
   const load = machine?.imageLoad;
   if (machine === undefined || load === undefined) return [];
@@ -63,7 +63,7 @@ interface EventText {
 }
 
 function eventMaker(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   node: KubernetesNode,
   since: number,
 ): (event: EventText) => KubernetesObject {

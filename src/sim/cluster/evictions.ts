@@ -5,13 +5,13 @@
 import { listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, updateCluster, type Turn } from '../machine/turn.ts';
 import { storedObjects } from './manifests.ts';
-import { timeText, type ClusterMoment, type KubernetesObject } from './objects.ts';
+import { timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 import { isLifted } from './operator-budgets.ts';
 import { podObjects } from './system-pods.ts';
-import { deleting, isDeleting, scaleOf, workloadPods } from './workloads.ts';
+import { markTerminating, isDeleting, scaleOf, workloadPods } from './workloads.ts';
 
 /** The budgets, with the status that the disruption controller computes. */
-export function budgetObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function budgetObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   const pods = [...podObjects(moment), ...workloadPods(moment)];
   const ready = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod));
   return storedObjects(moment, 'PodDisruptionBudget')
@@ -22,7 +22,7 @@ export function budgetObjects(moment: ClusterMoment): readonly KubernetesObject[
     .map((budget) => ({ ...budget, status: statusOf(moment, budget, pods) }));
 }
 
-function statusOf(moment: ClusterMoment, budget: KubernetesObject, all: readonly KubernetesObject[]): Tree {
+function statusOf(moment: ClusterSnapshot, budget: KubernetesObject, all: readonly KubernetesObject[]): Tree {
   const pods = all.filter((pod) => isGuarded(budget, pod));
   const expected = expectedPods(moment, budget, pods);
   const currentHealthy = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod)).length;
@@ -46,7 +46,7 @@ function statusOf(moment: ClusterMoment, budget: KubernetesObject, all: readonly
       disruptionsAllowed: 0,
       conditions: condition('SyncFailed', expected),
     };
-  const desiredHealthy = desiredOf(budget, expected);
+  const desiredHealthy = desiredHealthyPods(budget, expected);
   const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
   return {
     observedGeneration,
@@ -60,7 +60,7 @@ function statusOf(moment: ClusterMoment, budget: KubernetesObject, all: readonly
 
 /** The pod count for a numeric `minAvailable`, otherwise the controllers' total scale. A string is an error message. */
 function expectedPods(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   budget: KubernetesObject,
   pods: readonly KubernetesObject[],
 ): number | string {
@@ -78,7 +78,7 @@ function expectedPods(
   return [...scales.values()].reduce((sum, scale) => sum + scale, 0);
 }
 
-function desiredOf(budget: KubernetesObject, expected: number): number {
+function desiredHealthyPods(budget: KubernetesObject, expected: number): number {
   const partOf = (value: string): number =>
     value.endsWith('%') ? Math.ceil((expected * Number(value.slice(0, -1))) / 100) : Number(value);
   const atLeast = textAt(budget, 'spec', 'minAvailable');
@@ -126,7 +126,7 @@ export interface Refusal {
 }
 
 /** Returns undefined if the pod may be evicted. */
-export function refusalOf(moment: ClusterMoment, pod: KubernetesObject): Refusal | undefined {
+export function evictionRefusal(moment: ClusterSnapshot, pod: KubernetesObject): Refusal | undefined {
   if (isDeleting(pod) || ['Succeeded', 'Failed', 'Pending'].includes(textAt(pod, 'status', 'phase') ?? ''))
     return undefined;
   const budgets = budgetObjects(moment).filter((budget) => isGuarded(budget, pod));
@@ -167,7 +167,7 @@ export function deletePod(turn: Turn, namespace: string, name: string): void {
   const { kubernetes } = cluster;
   const { [key]: _, ...others } = kubernetes.written;
   const isBound = textAt(pod, 'spec', 'nodeName') !== undefined || listAt(pod, 'metadata', 'finalizers').length > 0;
-  const written = isBound ? { ...kubernetes.written, [key]: deleting(pod, turn.now) } : others;
+  const written = isBound ? { ...kubernetes.written, [key]: markTerminating(pod, turn.now) } : others;
   updateCluster(turn, {
     ...cluster,
     kubernetes: { ...kubernetes, written, resourceVersion: kubernetes.resourceVersion + 1 },

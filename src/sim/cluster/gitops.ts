@@ -4,11 +4,11 @@
  */
 import { numberAt, textAt, treeAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 const SYNC_MS = 30_000;
 
-export function withSyncStatus(object: KubernetesObject, moment: ClusterMoment): KubernetesObject {
+export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
   const isSynced = moment.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
   // Both tools handle a request to sync at once.
@@ -49,7 +49,7 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterMoment):
 }
 
 /** No name below `.invalid` exists (RFC 6761). */
-function fetchFailure(repository: KubernetesObject, moment: ClusterMoment): string | undefined {
+function fetchFailure(repository: KubernetesObject, moment: ClusterSnapshot): string | undefined {
   const url = textAt(repository, 'spec', 'url') ?? '';
   const secret = named(moment, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));
   const data = treeAt(secret, 'data');
@@ -59,12 +59,17 @@ function fetchFailure(repository: KubernetesObject, moment: ClusterMoment): stri
   return host && `failed to checkout and determine revision: lookup ${host}: no such host`;
 }
 
-function sourceFailure(kustomization: KubernetesObject, moment: ClusterMoment): string | undefined {
+function sourceFailure(kustomization: KubernetesObject, moment: ClusterSnapshot): string | undefined {
   const source = named(moment, 'GitRepository', kustomization, textAt(kustomization, 'spec', 'sourceRef', 'name'));
   return source && fetchFailure(source, moment) && 'Source artifact not found, retrying in 30s';
 }
 
-function named(moment: ClusterMoment, kind: string, beside: KubernetesObject, name = ''): KubernetesObject | undefined {
+function named(
+  moment: ClusterSnapshot,
+  kind: string,
+  beside: KubernetesObject,
+  name = '',
+): KubernetesObject | undefined {
   return storedObjects(moment, kind).find(
     ({ metadata }) => metadata.name === name && metadata.namespace === beside.metadata.namespace,
   );

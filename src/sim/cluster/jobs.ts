@@ -1,11 +1,11 @@
 /** Simulated Jobs run no code, and complete after a few seconds. */
 import { textAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 const JOB_MS = 5_000;
 
-export function jobObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function jobObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return storedObjects(moment, 'Job').map((job) => {
     if (moment.now - Date.parse(textAt(job, 'metadata', 'creationTimestamp') ?? '') < JOB_MS) return job;
     const condition = { type: 'Complete', status: 'True', reason: 'CompletionsReached', message: '' };

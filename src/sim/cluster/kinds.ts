@@ -13,15 +13,15 @@ export interface ObjectKind {
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
 export const KINDS: readonly ObjectKind[] = [
-  ofCluster('v1', 'nodes', 'Node', 'no'),
-  ofCluster('v1', 'namespaces', 'Namespace', 'ns'),
+  clusterScoped('v1', 'nodes', 'Node', 'no'),
+  clusterScoped('v1', 'namespaces', 'Namespace', 'ns'),
   inNamespace('v1', 'pods', 'Pod', 'po'),
   inNamespace('v1', 'configmaps', 'ConfigMap', 'cm'),
   inNamespace('v1', 'secrets', 'Secret'),
   inNamespace('v1', 'services', 'Service', 'svc'),
   inNamespace('v1', 'serviceaccounts', 'ServiceAccount', 'sa'),
   inNamespace('v1', 'persistentvolumeclaims', 'PersistentVolumeClaim', 'pvc'),
-  ofCluster('v1', 'persistentvolumes', 'PersistentVolume', 'pv'),
+  clusterScoped('v1', 'persistentvolumes', 'PersistentVolume', 'pv'),
   inNamespace('v1', 'events', 'Event', 'ev'),
   inNamespace('apps/v1', 'daemonsets', 'DaemonSet', 'ds'),
   inNamespace('apps/v1', 'deployments', 'Deployment', 'deploy'),
@@ -32,36 +32,40 @@ export const KINDS: readonly ObjectKind[] = [
   inNamespace('networking.k8s.io/v1', 'networkpolicies', 'NetworkPolicy', 'netpol'),
   inNamespace('networking.k8s.io/v1', 'ingresses', 'Ingress', 'ing'),
   inNamespace('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget', 'pdb'),
-  ofCluster('scheduling.k8s.io/v1', 'priorityclasses', 'PriorityClass', 'pc'),
-  ofCluster('apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', 'crd'),
-  ofCluster('apiregistration.k8s.io/v1', 'apiservices', 'APIService'),
-  ofCluster('admissionregistration.k8s.io/v1', 'validatingwebhookconfigurations', 'ValidatingWebhookConfiguration'),
-  ofCluster('admissionregistration.k8s.io/v1', 'mutatingwebhookconfigurations', 'MutatingWebhookConfiguration'),
-  ofCluster('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass'),
-  ofCluster('storage.k8s.io/v1', 'storageclasses', 'StorageClass', 'sc'),
-  ofCluster('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment'),
-  ofCluster('storage.k8s.io/v1', 'csidrivers', 'CSIDriver'),
+  clusterScoped('scheduling.k8s.io/v1', 'priorityclasses', 'PriorityClass', 'pc'),
+  clusterScoped('apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', 'crd'),
+  clusterScoped('apiregistration.k8s.io/v1', 'apiservices', 'APIService'),
+  clusterScoped('admissionregistration.k8s.io/v1', 'validatingwebhookconfigurations', 'ValidatingWebhookConfiguration'),
+  clusterScoped('admissionregistration.k8s.io/v1', 'mutatingwebhookconfigurations', 'MutatingWebhookConfiguration'),
+  clusterScoped('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass'),
+  clusterScoped('storage.k8s.io/v1', 'storageclasses', 'StorageClass', 'sc'),
+  clusterScoped('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment'),
+  clusterScoped('storage.k8s.io/v1', 'csidrivers', 'CSIDriver'),
   inNamespace('v1', 'endpoints', 'Endpoints', 'ep'),
   inNamespace('v1', 'limitranges', 'LimitRange', 'limits'),
   inNamespace('v1', 'resourcequotas', 'ResourceQuota', 'quota'),
   inNamespace('autoscaling/v2', 'horizontalpodautoscalers', 'HorizontalPodAutoscaler', 'hpa'),
   inNamespace('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice'),
-  ofCluster('networking.k8s.io/v1', 'ingressclasses', 'IngressClass'),
-  ofCluster('flowcontrol.apiserver.k8s.io/v1', 'flowschemas', 'FlowSchema'),
-  ofCluster('flowcontrol.apiserver.k8s.io/v1', 'prioritylevelconfigurations', 'PriorityLevelConfiguration'),
-  ofCluster('admissionregistration.k8s.io/v1', 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
-  ofCluster('admissionregistration.k8s.io/v1', 'validatingadmissionpolicybindings', 'ValidatingAdmissionPolicyBinding'),
+  clusterScoped('networking.k8s.io/v1', 'ingressclasses', 'IngressClass'),
+  clusterScoped('flowcontrol.apiserver.k8s.io/v1', 'flowschemas', 'FlowSchema'),
+  clusterScoped('flowcontrol.apiserver.k8s.io/v1', 'prioritylevelconfigurations', 'PriorityLevelConfiguration'),
+  clusterScoped('admissionregistration.k8s.io/v1', 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
+  clusterScoped(
+    'admissionregistration.k8s.io/v1',
+    'validatingadmissionpolicybindings',
+    'ValidatingAdmissionPolicyBinding',
+  ),
   inNamespace(RBAC, 'roles', 'Role'),
   inNamespace(RBAC, 'rolebindings', 'RoleBinding'),
-  ofCluster(RBAC, 'clusterroles', 'ClusterRole'),
-  ofCluster(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
+  clusterScoped(RBAC, 'clusterroles', 'ClusterRole'),
+  clusterScoped(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
   // Served only if metrics-server is installed (`devices.ts`).
-  ofCluster('metrics.k8s.io/v1beta1', 'nodes', 'NodeMetrics'),
+  clusterScoped('metrics.k8s.io/v1beta1', 'nodes', 'NodeMetrics'),
   // Served only if Longhorn is installed (`longhorn.ts`).
   inNamespace('longhorn.io/v1beta2', 'nodes', 'Node', 'lhn'),
 ];
 
-function ofCluster(apiVersion: string, plural: string, kind: string, ...short: readonly string[]): ObjectKind {
+function clusterScoped(apiVersion: string, plural: string, kind: string, ...short: readonly string[]): ObjectKind {
   return { apiVersion, plural, kind, isNamespaced: false, short };
 }
 

@@ -22,18 +22,18 @@ const RETRY_MS = 2_000;
 const START_MS = 5_000;
 
 /** The control plane address that a kube-vip DaemonSet announces by ARP, if any. */
-function announcedIn({ written }: KubernetesCluster): string | undefined {
+function announcedAddress({ written }: KubernetesCluster): string | undefined {
   for (const [key, object] of Object.entries(written)) {
     if (!key.startsWith('apps/v1 daemonsets ')) continue;
     for (const container of listAt(treeAt(object, 'spec', 'template', 'spec'), 'containers')) {
-      const address = variableOf(container, 'address');
-      if (variableOf(container, 'vip_arp') === 'true' && variableOf(container, 'cp_enable') === 'true') return address;
+      const address = envValue(container, 'address');
+      if (envValue(container, 'vip_arp') === 'true' && envValue(container, 'cp_enable') === 'true') return address;
     }
   }
   return undefined;
 }
 
-function variableOf(container: unknown, name: string): string | undefined {
+function envValue(container: unknown, name: string): string | undefined {
   return textAt(
     listAt(container, 'env').find((entry) => textAt(entry, 'name') === name),
     'value',
@@ -55,7 +55,7 @@ export function reconcileKubeVip(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
   const { kubernetes } = cluster;
-  const ip = announcedIn(kubernetes);
+  const ip = announcedAddress(kubernetes);
   const { shared } = kubernetes;
   const put = (next: SharedAddress | undefined): void => {
     const { shared: _, ...others } = kubernetes;
@@ -76,7 +76,7 @@ export function claimShared(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
   const { kubernetes, etcd } = cluster;
-  const ip = announcedIn(kubernetes);
+  const ip = announcedAddress(kubernetes);
   const isServed = runOf(turn).staticPods['kube-apiserver'] === 'running' && hasQuorum(etcd);
   const { owner, freeAt = 0 } = kubernetes.shared ?? {};
   if (ip === undefined || !isServed || owner !== undefined || freeAt > turn.now) return;

@@ -78,7 +78,7 @@ export function vipsOf({ vips }: KubernetesCluster, machine: string): readonly s
 }
 
 /** All floating addresses that the machine holds, from Talos and from kube-vip. */
-export function movingAddressesOf(kubernetes: KubernetesCluster, machine: string): readonly string[] {
+export function floatingAddresses(kubernetes: KubernetesCluster, machine: string): readonly string[] {
   const shared = sharedAddressOf(kubernetes, machine);
   return [...new Set([...vipsOf(kubernetes, machine), ...(shared === undefined ? [] : [shared])])];
 }

@@ -6,10 +6,10 @@
 import { volumeViews } from '../machine/volume-views.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import { storedObjects } from './manifests.ts';
-import { isUnderPressure, type ClusterMoment, type KubernetesObject } from './objects.ts';
+import { isUnderPressure, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
 /** The stored StorageClasses, plus the one that Longhorn's driver creates from its ConfigMap. */
-export function storageClasses(moment: ClusterMoment): readonly KubernetesObject[] {
+export function storageClasses(moment: ClusterSnapshot): readonly KubernetesObject[] {
   const own = storedObjects(moment, 'Deployment').some(({ metadata }) => metadata.name === 'longhorn-driver-deployer')
     ? storedObjects(moment, 'ConfigMap').find(({ metadata }) => metadata.name === 'longhorn-storageclass')
     : undefined;
@@ -24,15 +24,15 @@ export function storageClasses(moment: ClusterMoment): readonly KubernetesObject
 }
 
 /** Undefined if Longhorn is not installed, since its kinds then do not exist. */
-export function longhornNodes(moment: ClusterMoment): readonly KubernetesObject[] | undefined {
+export function longhornNodes(moment: ClusterSnapshot): readonly KubernetesObject[] | undefined {
   const manager = storedObjects(moment, 'DaemonSet').find(({ metadata }) => metadata.name === 'longhorn-manager');
   if (manager === undefined) return undefined;
   const { namespace = 'default' } = manager.metadata;
   return Object.values(moment.cluster.kubernetes.nodes).map((node) => longhornNode(moment, node, namespace));
 }
 
-function longhornNode(moment: ClusterMoment, node: KubernetesNode, namespace: string): KubernetesObject {
-  const trouble = troubleOf(moment, node);
+function longhornNode(moment: ClusterSnapshot, node: KubernetesNode, namespace: string): KubernetesObject {
+  const trouble = notReadyReason(moment, node);
   const condition = (type: string, reason = '', message = ''): Readonly<Record<string, string>> => ({
     type,
     status: trouble === undefined ? 'True' : 'False',
@@ -59,8 +59,8 @@ function longhornNode(moment: ClusterMoment, node: KubernetesNode, namespace: st
   };
 }
 
-function troubleOf(
-  moment: ClusterMoment,
+function notReadyReason(
+  moment: ClusterSnapshot,
   node: KubernetesNode,
 ): { readonly reason: string; readonly message: string } | undefined {
   if (isUnderPressure(node, moment))
@@ -73,7 +73,7 @@ function troubleOf(
 }
 
 /** The mount points of volumes with "longhorn" in their name, or else Longhorn's default folder. */
-function disksOf({ world }: ClusterMoment, node: KubernetesNode): readonly string[] {
+function disksOf({ world }: ClusterSnapshot, node: KubernetesNode): readonly string[] {
   const machine = world.machines[node.machine];
   const own = (machine === undefined ? [] : volumeViews(machine)).flatMap(({ id, target }) =>
     id.includes('longhorn') && target !== undefined ? [target] : [],

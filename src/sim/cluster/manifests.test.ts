@@ -4,7 +4,7 @@ import { applyConfiguration } from '../machine/apply.ts';
 import { bootstrap } from '../machine/etcd.ts';
 import { createSimulation } from '../simulation.ts';
 import { createVirtualClock } from '../virtual-clock.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { storedObjects } from './manifests.ts';
 import { podObjects } from './system-pods.ts';
 
@@ -29,7 +29,7 @@ test('an inline manifest makes its object once; the object stays as it is when t
     const request = { text, mode: 'auto', isDryRun: false } as const;
     simulation.act('m1', (turn) => applyConfiguration(turn, request, simulation.validator));
   };
-  const moment = (): ClusterMoment => {
+  const moment = (): ClusterSnapshot => {
     const [state] = Object.values(simulation.world().clusters);
     if (state === undefined) throw new Error('there is no cluster');
     return { world: simulation.world(), cluster: state, now: clock.now(), latencies: simulation.latencies };

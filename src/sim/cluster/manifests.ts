@@ -9,7 +9,7 @@ import { clusterOf, runOf, type Turn } from '../machine/turn.ts';
 import { existsIn } from '../versions.ts';
 import { bootstrapManifests } from './bootstrap-manifests.ts';
 import { KINDS, type ObjectPath } from './kinds.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { write, writtenObject } from './written-objects.ts';
 
 const INVENTORY = 'talos-bootstrap-manifests-inventory';
@@ -75,7 +75,7 @@ function owned(object: Tree): Tree {
 }
 
 /** The stored objects of a kind, sorted by namespace and name. */
-export function storedObjects(moment: ClusterMoment, kind: string): readonly KubernetesObject[] {
+export function storedObjects(moment: ClusterSnapshot, kind: string): readonly KubernetesObject[] {
   return Object.entries(moment.cluster.kubernetes.written)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .flatMap(([, object]) => {

@@ -6,7 +6,7 @@ import { imageSpace } from '../machine/image-space.ts';
 import { devicesOf, discoveredLabels } from './devices.ts';
 import { readinessOf, type KubernetesNode, type NodeReadiness } from './kubernetes.ts';
 
-export interface ClusterMoment {
+export interface ClusterSnapshot {
   readonly world: World;
   readonly cluster: ClusterState;
   readonly now: number;
@@ -22,13 +22,13 @@ export interface ObjectMeta {
   readonly [key: string]: unknown;
 }
 
-export function nodeObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function nodeObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return Object.values(moment.cluster.kubernetes.nodes)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((node) => nodeObject(node, moment));
 }
 
-function nodeObject(node: KubernetesNode, moment: ClusterMoment): KubernetesObject {
+function nodeObject(node: KubernetesNode, moment: ClusterSnapshot): KubernetesObject {
   const { now, latencies, world, cluster } = moment;
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   const definition = world.machines[node.machine]?.definition;
@@ -72,7 +72,7 @@ function nodeObject(node: KubernetesNode, moment: ClusterMoment): KubernetesObje
 }
 
 /** The kubelet reports disk pressure, so none is reported while the kubelet is down. */
-export function isUnderPressure(node: KubernetesNode, { world }: ClusterMoment): boolean {
+export function isUnderPressure(node: KubernetesNode, { world }: ClusterSnapshot): boolean {
   const machine = world.machines[node.machine];
   return machine !== undefined && node.isKubeletUp && imageSpace(machine).isUnderPressure;
 }
@@ -150,7 +150,7 @@ function nodeConditions(
   ];
 }
 
-function nodeInfo(node: KubernetesNode, { world }: ClusterMoment): Readonly<Record<string, string>> {
+function nodeInfo(node: KubernetesNode, { world }: ClusterSnapshot): Readonly<Record<string, string>> {
   const machine = world.machines[node.machine];
   return {
     machineID: seededUuid(world.seed, `${node.machine}/machine-id`).replaceAll('-', ''),
@@ -209,7 +209,7 @@ function taintsOf(
   return [...own, ...cordon, ...unready, ...pressure];
 }
 
-export function leaseObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function leaseObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return Object.values(moment.cluster.kubernetes.nodes).map((node) => ({
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
@@ -235,7 +235,7 @@ export interface PodOptions {
 }
 
 export function podObject(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   node: KubernetesNode | undefined,
   options: PodOptions,
 ): KubernetesObject {
@@ -280,7 +280,7 @@ export function podObject(
   };
 }
 
-function daemonSetOwner({ world }: ClusterMoment, name: string): Readonly<Record<string, unknown>> {
+function daemonSetOwner({ world }: ClusterSnapshot, name: string): Readonly<Record<string, unknown>> {
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',

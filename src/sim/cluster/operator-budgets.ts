@@ -4,11 +4,11 @@
  */
 import { listAt, textAt, textMapAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** `guarded`: the budget's pods. `ready`: all ready pods. `all`: every pod, including terminating ones. */
 export function isLifted(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   budget: KubernetesObject,
   pods: Readonly<Record<'guarded' | 'ready' | 'all', readonly KubernetesObject[]>>,
 ): boolean {
@@ -39,7 +39,7 @@ function hasClaim(pod: KubernetesObject): boolean {
   );
 }
 
-function hasLastReplica(moment: ClusterMoment, node: string): boolean {
+function hasLastReplica(moment: ClusterSnapshot, node: string): boolean {
   const healthy = storedObjects(moment, 'Replica')
     .filter((replica) => textAt(replica, 'spec', 'healthyAt') && !textAt(replica, 'spec', 'failedAt'))
     .map((replica) => ({ volume: textAt(replica, 'spec', 'volumeName'), at: textAt(replica, 'spec', 'nodeID') }));

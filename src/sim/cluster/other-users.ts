@@ -3,7 +3,7 @@ import { createPublicKey, verify, X509Certificate } from 'node:crypto';
 import type { MachineView } from '../machine/view.ts';
 import { isBootstrapToken } from './secret-objects.ts';
 
-interface Shown {
+interface PresentedCredentials {
   readonly shownCertificate?: string | undefined;
   readonly headers?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -11,7 +11,7 @@ interface Shown {
 /** Checks against the secrets that this API server started with. For a service account token, only the signature is checked. */
 export function isAuthenticated(
   { run, cluster }: MachineView,
-  { shownCertificate = '', headers = {} }: Shown,
+  { shownCertificate = '', headers = {} }: PresentedCredentials,
 ): boolean {
   const secrets = run?.following['kube-apiserver']?.secrets;
   if (secrets === undefined || cluster === undefined) return false;

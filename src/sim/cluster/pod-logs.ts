@@ -2,12 +2,12 @@
 import { gzipSync } from 'node:zlib';
 import { at, listAt, textAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { helmArgsOf, helmOutput } from './helm.ts';
 
 /** A pod's log, or the kubelet's health. Undefined for other paths, and for a pod that is on no node. */
 export function servedByKubelet(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   pathname: string,
 ): { readonly text: string } | { readonly failure: string } | undefined {
   const [, namespace, name] = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/log$/.exec(pathname) ?? [];
@@ -28,7 +28,7 @@ export function servedByKubelet(
 }
 
 /** The file at this path of the node, in the format of the CRI. */
-export function logFile(moment: ClusterMoment, node: string, path: string): string | undefined {
+export function logFile(moment: ClusterSnapshot, node: string, path: string): string | undefined {
   const pod = storedObjects(moment, 'Pod').find((one) => {
     const { namespace = '', name, uid } = one.metadata;
     const container = textAt(listAt(one, 'spec', 'containers')[0], 'name') ?? '';
@@ -49,7 +49,7 @@ export function logFile(moment: ClusterMoment, node: string, path: string): stri
 const PART = /.{1,128}/g;
 
 /** A kubelet that requests its serving certificate from the cluster has none until an approver runs, which needs the pod network. */
-function hasServingCertificate(moment: ClusterMoment, machine: string): boolean {
+function hasServingCertificate(moment: ClusterSnapshot, machine: string): boolean {
   const { extraArgs, rest } = moment.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
   const asks =
     extraArgs?.['rotate-server-certificates'] === 'true' ||

@@ -4,10 +4,10 @@
  */
 import { textAt, type Tree } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
-export function probeStatus(moment: ClusterMoment, { metadata }: KubernetesObject): Tree {
+export function probeStatus(moment: ClusterSnapshot, { metadata }: KubernetesObject): Tree {
   if (metadata.labels?.['ichor.dev/probe'] === undefined) return {};
   const hasProxy = storedObjects(moment, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
   const hasDns = storedObjects(moment, 'Pod').some(

@@ -4,10 +4,10 @@ import { hasDevicesFor } from './devices.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import { storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Picks the least loaded node that fits. Undefined if none fits, so the pod stays Pending. `pods` lists all existing pods. */
-export function placeFor(moment: ClusterMoment, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
+export function schedulePod(moment: ClusterSnapshot, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
   const fitting = Object.values(moment.cluster.kubernetes.nodes).filter(
     (node) => mayRunOn(moment, pod, node) && hasRoom(moment, pod, node, pods),
   );
@@ -22,7 +22,7 @@ export function placeFor(moment: ClusterMoment, pod: Tree, pods: readonly Tree[]
   return fitting.toSorted((one, other) => loadOf(one) - loadOf(other) || (one.name < other.name ? -1 : 1))[0];
 }
 
-function mayRunOn(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
+function mayRunOn(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const pinned = hostsOfVolumes(moment, pod);
   return (
     isUpFor(moment, pod, node) &&
@@ -30,12 +30,12 @@ function mayRunOn(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boole
     hasDevicesFor(moment, pod, node) &&
     hasProvisioners(moment, pod, node) &&
     pinned.every((host) => host === node.labels['kubernetes.io/hostname']) &&
-    isMeantFor(pod, node)
+    matchesPlacement(pod, node)
   );
 }
 
 /** Until the pod network is up, only host-network pods that tolerate the not-ready taint can run. */
-export function isUpFor({ now, latencies }: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
+export function isUpFor({ now, latencies }: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   if (readiness !== 'False') return readiness === 'True';
   return flagAt(pod, 'spec', 'hostNetwork') === true && isTolerated(pod, NOT_READY);
@@ -44,7 +44,7 @@ export function isUpFor({ now, latencies }: ClusterMoment, pod: Tree, node: Kube
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' };
 
 /** Checks the node selector and taints, which also decide where a DaemonSet runs. */
-export function isMeantFor(pod: Tree, node: KubernetesNode): boolean {
+export function matchesPlacement(pod: Tree, node: KubernetesNode): boolean {
   return (
     Object.entries(textMapAt(pod, 'spec', 'nodeSelector')).every(([key, value]) => node.labels[key] === value) &&
     node.taints.every((taint) => taint.effect === 'PreferNoSchedule' || isTolerated(pod, taint))
@@ -66,11 +66,11 @@ const NODE_PLUGINS: Readonly<Record<string, string>> = {
 };
 
 /** A pod cannot start if a claim's StorageClass is missing, or if the node lacks that class's CSI plugin. */
-function hasProvisioners(moment: ClusterMoment, pod: Tree, node: KubernetesNode): boolean {
+function hasProvisioners(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const mounts = (storageClass: KubernetesObject): boolean =>
     storedObjects(moment, 'DaemonSet')
       .filter(({ metadata }) => metadata.name === NODE_PLUGINS[textAt(storageClass, 'provisioner') ?? ''])
-      .every((plugin) => isMeantFor(treeAt(plugin, 'spec', 'template'), node));
+      .every((plugin) => matchesPlacement(treeAt(plugin, 'spec', 'template'), node));
   const known = new Set(
     storageClasses(moment)
       .filter(mounts)
@@ -82,7 +82,7 @@ function hasProvisioners(moment: ClusterMoment, pod: Tree, node: KubernetesNode)
   });
 }
 
-function claimsOf(moment: ClusterMoment, pod: Tree): readonly KubernetesObject[] {
+function claimsOf(moment: ClusterSnapshot, pod: Tree): readonly KubernetesObject[] {
   const namespace = textAt(pod, 'metadata', 'namespace');
   const names = listAt(pod, 'spec', 'volumes').map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'));
   return storedObjects(moment, 'PersistentVolumeClaim').filter(
@@ -91,7 +91,7 @@ function claimsOf(moment: ClusterMoment, pod: Tree): readonly KubernetesObject[]
 }
 
 /** The hosts that the pod's local volumes pin it to. */
-function hostsOfVolumes(moment: ClusterMoment, pod: Tree): readonly string[] {
+function hostsOfVolumes(moment: ClusterSnapshot, pod: Tree): readonly string[] {
   return claimsOf(moment, pod).flatMap((claim) => {
     const bound = storedObjects(moment, 'PersistentVolume').find(
       ({ metadata }) => metadata.name === textAt(claim, 'spec', 'volumeName'),
@@ -103,7 +103,7 @@ function hostsOfVolumes(moment: ClusterMoment, pod: Tree): readonly string[] {
   });
 }
 
-function hasRoom({ world }: ClusterMoment, pod: Tree, node: KubernetesNode, pods: readonly Tree[]): boolean {
+function hasRoom({ world }: ClusterSnapshot, pod: Tree, node: KubernetesNode, pods: readonly Tree[]): boolean {
   const machine = world.machines[node.machine]?.definition;
   const others = pods.filter((other) => other !== pod && textAt(other, 'spec', 'nodeName') === node.name);
   const wanted = (resource: string): number => [pod, ...others].reduce((sum, one) => sum + requestOf(one, resource), 0);

@@ -72,7 +72,7 @@ export function isTooLong({ kind: { kind } }: ObjectPath, body: string): boolean
 }
 
 /** Whether a request for this path reads a Secret that the API server cannot decrypt. */
-export function meetsUnreadableSecret({ run, cluster }: MachineView, pathname: string): boolean {
+export function readsUndecryptableSecret({ run, cluster }: MachineView, pathname: string): boolean {
   const [isSecrets, namespace, name] =
     /^\/api\/v1\/(?:namespaces\/([^/]+)\/)?secrets(?:\/([^/]+))?$/.exec(pathname) ?? [];
   const keys = run?.following['kube-apiserver']?.secrets?.encryptionKeys;

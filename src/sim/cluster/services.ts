@@ -1,10 +1,10 @@
 /** State that Kubernetes derives from Services: their endpoints, and APIService availability. */
 import { textAt, textMapAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
-import type { ClusterMoment, KubernetesObject } from './objects.ts';
+import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { workloadPods } from './workloads.ts';
 
-export function endpointSlices(moment: ClusterMoment): readonly KubernetesObject[] {
+export function endpointSlices(moment: ClusterSnapshot): readonly KubernetesObject[] {
   const running = workloadPods(moment).filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
   const derived = storedObjects(moment, 'Service').flatMap((service) => {
     const { name, namespace = 'default' } = service.metadata;
@@ -26,7 +26,7 @@ export function endpointSlices(moment: ClusterMoment): readonly KubernetesObject
   return [...derived, ...storedObjects(moment, 'EndpointSlice')];
 }
 
-export function apiServices(moment: ClusterMoment): readonly KubernetesObject[] {
+export function apiServices(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return storedObjects(moment, 'APIService').map((api) => {
     const { name, namespace } = textMapAt(api, 'spec', 'service');
     const isServed =

@@ -57,10 +57,10 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
   ],
   'gpu-operator': (namespace) => [deployment('gpu-operator', namespace)],
   'nvidia-device-plugin': (namespace, values) => [
-    daemonSet('nvidia-device-plugin', namespace, placeBy(values)),
+    daemonSet('nvidia-device-plugin', namespace, placementFromValues(values)),
     // The chart always creates this DaemonSet, though few clusters have matching nodes.
     daemonSet('nvidia-device-plugin-mps-control-daemon', namespace, {
-      ...placeBy(values),
+      ...placementFromValues(values),
       nodeSelector: { 'nvidia.com/mps.capable': 'true' },
     }),
   ],
@@ -70,9 +70,9 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
       'proxmox-csi-plugin-controller',
       namespace,
       { 'app.kubernetes.io/name': 'proxmox-csi-plugin' },
-      placeBy(values),
+      placementFromValues(values),
     ),
-    daemonSet('proxmox-csi-plugin-node', namespace, placeBy(values['node'])),
+    daemonSet('proxmox-csi-plugin-node', namespace, placementFromValues(values['node'])),
     storageClass('proxmox', 'csi.proxmox.sinextra.dev', {
       storage: textAt(listAt(values, 'storageClass')[0], 'storage'),
     }),
@@ -82,7 +82,7 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
 
 /** No StorageClass is included, because Longhorn's driver creates it. */
 function longhorn(namespace: string, values: Tree): readonly unknown[] {
-  const placeOf = (part: string): Tree => placeBy({ ...treeAt(values, 'global'), ...treeAt(values, part) });
+  const placeOf = (part: string): Tree => placementFromValues({ ...treeAt(values, 'global'), ...treeAt(values, part) });
   const settings = { metadata: { name: 'longhorn-storageclass', namespace }, data: { 'storageclass.yaml': '' } };
   return [
     definition('longhorn.io/v1beta2', 'Setting'),
@@ -93,7 +93,7 @@ function longhorn(namespace: string, values: Tree): readonly unknown[] {
 }
 
 /** A chart tolerates no taint and selects no node unless its values say so. */
-function placeBy(values: unknown): Tree {
+function placementFromValues(values: unknown): Tree {
   return { tolerations: listAt(values, 'tolerations'), nodeSelector: treeAt(values, 'nodeSelector') };
 }
 

@@ -5,9 +5,9 @@ import { listAt, numberAt, textAt } from '../machine/tree.ts';
 import type { KubernetesNode } from './kubernetes.ts';
 import { storedObjects } from './manifests.ts';
 import { countsOf } from './workload-counts.ts';
-import { podObject, type ClusterMoment, type KubernetesObject } from './objects.ts';
+import { podObject, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
-export function podObjects(moment: ClusterMoment): readonly KubernetesObject[] {
+export function podObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
   const nodes = Object.values(moment.cluster.kubernetes.nodes).sort((a, b) => (a.name < b.name ? -1 : 1));
   return [...nodes.flatMap((node) => staticPods(moment, node)), ...nodes.flatMap((node) => daemonPods(moment, node))];
 }
@@ -19,7 +19,7 @@ export function isSystemWorkload({ kind, metadata }: KubernetesObject): boolean 
   return kind === 'DaemonSet' && metadata.namespace === 'kube-system' && SYSTEM_WORKLOADS.includes(metadata.name);
 }
 
-function systemWorkload(moment: ClusterMoment, name: string): KubernetesObject | undefined {
+function systemWorkload(moment: ClusterSnapshot, name: string): KubernetesObject | undefined {
   return storedObjects(moment, 'DaemonSet').find((object) => isSystemWorkload(object) && object.metadata.name === name);
 }
 
@@ -27,7 +27,7 @@ function imageOf(workload: KubernetesObject): string {
   return textAt(listAt(workload, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '';
 }
 
-function staticPods(moment: ClusterMoment, node: KubernetesNode): readonly KubernetesObject[] {
+function staticPods(moment: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
   const run = moment.world.machines[node.machine]?.run;
   const facts = run?.config?.facts;
   if (facts === undefined) return [];
@@ -49,7 +49,7 @@ function staticPods(moment: ClusterMoment, node: KubernetesNode): readonly Kuber
   });
 }
 
-function daemonPods(moment: ClusterMoment, node: KubernetesNode): readonly KubernetesObject[] {
+function daemonPods(moment: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
   return (
     [
       ['kube-flannel', 'flannel', node.hasNetwork && node.isKubeletUp],
@@ -69,7 +69,7 @@ function daemonPods(moment: ClusterMoment, node: KubernetesNode): readonly Kuber
 }
 
 /** The system DaemonSets, with a status computed from their pods. */
-export function systemWorkloads(moment: ClusterMoment): readonly KubernetesObject[] {
+export function systemWorkloads(moment: ClusterSnapshot): readonly KubernetesObject[] {
   const workloads = storedObjects(moment, 'DaemonSet').filter(isSystemWorkload);
   if (workloads.length === 0) return [];
   const pods = podObjects(moment);

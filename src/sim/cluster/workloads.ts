@@ -9,8 +9,8 @@ import { seededHex, seededUuid } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import { storedObjects } from './manifests.ts';
-import { podObject, timeText, type ClusterMoment, type KubernetesObject } from './objects.ts';
-import { isMeantFor, isUpFor, placeFor } from './scheduling.ts';
+import { podObject, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
+import { matchesPlacement, isUpFor, schedulePod } from './scheduling.ts';
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
 import { probeStatus } from './probe-pods.ts';
@@ -25,9 +25,9 @@ const STOPS_AFTER = 'simulated/stops-after';
 type Pods = Readonly<Record<string, Tree>>;
 
 /** Brings the pods up to date. */
-export function settlePods(simulation: Simulation, machine: string, moment: ClusterMoment): void {
+export function reconcilePods(simulation: Simulation, machine: string, moment: ClusterSnapshot): void {
   const before = podsIn(moment.cluster.kubernetes.written);
-  const after = settled(moment, before);
+  const after = reconciledPods(moment, before);
   if (after === before) return;
   simulation.act(machine, (turn) => {
     const cluster = clusterOf(turn);
@@ -50,7 +50,7 @@ function isPodKey(key: string): boolean {
 }
 
 /** Returns the same object if nothing changes. */
-function settled(moment: ClusterMoment, before: Pods): Pods {
+function reconciledPods(moment: ClusterSnapshot, before: Pods): Pods {
   const pods = new Map(Object.entries(before));
   let isChanged = false;
   const put = (key: string, pod: Tree | undefined): void => {
@@ -67,7 +67,7 @@ function settled(moment: ClusterMoment, before: Pods): Pods {
     const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
     if (hasEnded(moment, pod)) put(key, undefined);
     else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isStranded(moment, pod)))
-      put(key, deleting(pod, moment.now));
+      put(key, markTerminating(pod, moment.now));
   }
   for (const workload of workloads) {
     for (const pod of missingPods(moment, workload, [...pods.values()]))
@@ -75,7 +75,7 @@ function settled(moment: ClusterMoment, before: Pods): Pods {
   }
   for (const [key, pod] of pods) {
     if (textAt(pod, 'spec', 'nodeName') !== undefined) continue;
-    const node = placeFor(moment, pod, [...pods.values()]);
+    const node = schedulePod(moment, pod, [...pods.values()]);
     if (node !== undefined) put(key, { ...pod, spec: { ...treeAt(pod, 'spec'), nodeName: node.name } });
   }
   return isChanged ? Object.fromEntries(pods) : before;
@@ -89,7 +89,7 @@ interface Controlled {
   readonly hash: string;
 }
 
-function controlled(moment: ClusterMoment): readonly Controlled[] {
+function controlled(moment: ClusterSnapshot): readonly Controlled[] {
   return [
     ...storedObjects(moment, 'Deployment').map((workload) => {
       const { name, namespace } = workload.metadata;
@@ -115,12 +115,12 @@ function controlled(moment: ClusterMoment): readonly Controlled[] {
  * The pods to write to reach the replica count. A Deployment replaces a pod once it is terminating, a StatefulSet once it is gone. Surplus
  * pods are marked for deletion.
  */
-function missingPods(moment: ClusterMoment, set: Controlled, all: readonly Tree[]): readonly Tree[] {
+function missingPods(moment: ClusterSnapshot, set: Controlled, all: readonly Tree[]): readonly Tree[] {
   const own = all.filter((pod) => textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid') === set.owner['uid']);
   const wanted = numberAt(set.workload, 'spec', 'replicas') ?? 1;
   const living = set.isStateful ? own : own.filter((pod) => !isDeleting(pod));
   const surplus = living.slice(wanted).filter((pod) => !isDeleting(pod));
-  if (surplus.length > 0) return surplus.map((pod) => deleting(pod, moment.now));
+  if (surplus.length > 0) return surplus.map((pod) => markTerminating(pod, moment.now));
   const { name } = set.workload.metadata;
   if (!set.isStateful)
     return Array.from({ length: wanted - living.length }, (_, index) => {
@@ -133,7 +133,7 @@ function missingPods(moment: ClusterMoment, set: Controlled, all: readonly Tree[
     .map((pod) => newPod(moment, set, pod));
 }
 
-function newPod(moment: ClusterMoment, { workload, owner, hash }: Controlled, name: string): Tree {
+function newPod(moment: ClusterSnapshot, { workload, owner, hash }: Controlled, name: string): Tree {
   const template = treeAt(workload, 'spec', 'template');
   const { namespace = 'default' } = workload.metadata;
   return {
@@ -161,7 +161,7 @@ export function isDeleting(pod: unknown): boolean {
 }
 
 /** Marks the pod as terminating. The kubelet kills it when its grace period ends. */
-export function deleting(pod: Tree, now: number): Tree {
+export function markTerminating(pod: Tree, now: number): Tree {
   if (isDeleting(pod)) return pod;
   const seconds = numberAt(pod, 'spec', 'terminationGracePeriodSeconds') ?? 30;
   const metadata = {
@@ -173,7 +173,7 @@ export function deleting(pod: Tree, now: number): Tree {
 }
 
 /** Whether the pod can be removed: it has stopped and has no finalizers, or its Node is gone. */
-function hasEnded({ cluster, now }: ClusterMoment, pod: Tree): boolean {
+function hasEnded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   const name = textAt(pod, 'spec', 'nodeName');
   const node = name === undefined ? undefined : cluster.kubernetes.nodes[name];
   if (name !== undefined && node === undefined) return true;
@@ -185,18 +185,18 @@ function hasEnded({ cluster, now }: ClusterMoment, pod: Tree): boolean {
   return node.isKubeletUp && now - asked >= Math.min(graceMs, stopMs);
 }
 
-function isStranded({ cluster, now }: ClusterMoment, pod: Tree): boolean {
+function isStranded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   const node = cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
   return node !== undefined && !node.isKubeletUp && now - node.heardAt >= UNREACHABLE_MS;
 }
 
 /** Pods of Deployments, StatefulSets and DaemonSets, and those that clients have made, with the status from the kubelet. */
-export function workloadPods(moment: ClusterMoment): readonly KubernetesObject[] {
+export function workloadPods(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return [...storedObjects(moment, 'Pod').map((pod) => withStatus(moment, pod)), ...daemonPods(moment)];
 }
 
 /** A stored status overrides the computed one, so that a test can mark a pod unhealthy. */
-function withStatus(moment: ClusterMoment, pod: KubernetesObject): KubernetesObject {
+function withStatus(moment: ClusterSnapshot, pod: KubernetesObject): KubernetesObject {
   const node = moment.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
   const isRunning = node !== undefined && isUpFor(moment, pod, node);
   const { name, namespace, labels = {} } = pod.metadata;
@@ -208,17 +208,17 @@ function withStatus(moment: ClusterMoment, pod: KubernetesObject): KubernetesObj
     image,
     isReady: isRunning,
   });
-  const over = isRunning && isOver(pod, moment.now) ? { ...OVER, ...probeStatus(moment, pod) } : {};
+  const over = isRunning && hasCompleted(pod, moment.now) ? { ...COMPLETED_STATUS, ...probeStatus(moment, pod) } : {};
   return { ...pod, status: { ...treeAt(usual, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 
 /** A run-once pod runs no code, and succeeds after a few seconds. */
-function isOver(pod: KubernetesObject, now: number): boolean {
+function hasCompleted(pod: KubernetesObject, now: number): boolean {
   const age = now - Date.parse(textAt(pod, 'metadata', 'creationTimestamp') ?? '');
   return textAt(pod, 'spec', 'restartPolicy') === 'Never' && age >= 5_000;
 }
 
-const OVER = {
+const COMPLETED_STATUS = {
   phase: 'Succeeded',
   conditions: [
     { type: 'PodScheduled', status: 'True' },
@@ -227,22 +227,22 @@ const OVER = {
   containerStatuses: [],
 };
 
-function isReady({ now, latencies }: ClusterMoment, node: KubernetesNode): boolean {
+function isReady({ now, latencies }: ClusterSnapshot, node: KubernetesNode): boolean {
   return readinessOf(node, now, latencies.nodeMonitorGrace) === 'True';
 }
 
-function daemonPods(moment: ClusterMoment): readonly KubernetesObject[] {
+function daemonPods(moment: ClusterSnapshot): readonly KubernetesObject[] {
   return storedObjects(moment, 'DaemonSet')
     .filter((set) => !isSystemWorkload(set))
     .flatMap((set) => daemonPodsOf(moment, set));
 }
 
-function daemonPodsOf(moment: ClusterMoment, set: KubernetesObject): readonly KubernetesObject[] {
+function daemonPodsOf(moment: ClusterSnapshot, set: KubernetesObject): readonly KubernetesObject[] {
   const template = treeAt(set, 'spec', 'template');
   const { name, namespace = 'default' } = set.metadata;
   const needsNoNetwork = flagAt(template, 'spec', 'hostNetwork') === true && !isCniAgent(set);
   return Object.values(moment.cluster.kubernetes.nodes)
-    .filter((node) => isMeantFor(template, node))
+    .filter((node) => matchesPlacement(template, node))
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))
     .map((node, index) =>
       podObject(moment, node, {
@@ -263,7 +263,7 @@ function exitsOn(daemonSet: string, { labels }: KubernetesNode): boolean {
 
 /** The stored workloads of a kind, with a status computed from their pods. */
 export function storedWorkloads(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   kind: 'DaemonSet' | 'Deployment' | 'StatefulSet',
 ): readonly KubernetesObject[] {
   const pods = kind === 'DaemonSet' ? [] : workloadPods(moment);
@@ -277,7 +277,7 @@ export function storedWorkloads(
 }
 
 function podsOf(
-  moment: ClusterMoment,
+  moment: ClusterSnapshot,
   workload: KubernetesObject,
   pods: readonly KubernetesObject[],
 ): readonly KubernetesObject[] {
@@ -294,7 +294,7 @@ function podsOf(
 }
 
 /** The replica count of a pod's controller. Undefined if the controller has no scale. */
-export function scaleOf(moment: ClusterMoment, owner: unknown): number | undefined {
+export function scaleOf(moment: ClusterSnapshot, owner: unknown): number | undefined {
   const set = controlled(moment).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
   return set === undefined ? undefined : (numberAt(set.workload, 'spec', 'replicas') ?? 1);
 }

@@ -64,7 +64,7 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   }
   const fixed = before && changedImmutable(path.kind.kind, before, after);
   if (fixed !== undefined) return { kind: 'refused', why: `${path.kind.kind} "${name}" is invalid: ${fixed}` };
-  const object = identified(turn, { path, name, namespace, before, after });
+  const object = withServerMetadata(turn, { path, name, namespace, before, after });
   const [writing] =
     path.kind.kind === 'Secret'
       ? (machineOf(turn).run?.following['kube-apiserver']?.secrets?.encryptionKeys ?? [])
@@ -113,7 +113,7 @@ interface Written {
 }
 
 /** Adds the server-assigned metadata, including a generation that counts changes to the spec. */
-function identified(turn: Turn, { path, name, namespace, before, after }: Written): Tree {
+function withServerMetadata(turn: Turn, { path, name, namespace, before, after }: Written): Tree {
   const old = treeAt(before, 'metadata');
   const place = [path.kind.plural, namespace ?? '', name].join('/');
   const generation = numberAt(old, 'generation') ?? 0;

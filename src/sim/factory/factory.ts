@@ -177,14 +177,14 @@ function listOverlays(state: State, context: Context): Response {
   return context.json(list);
 }
 
-interface Wanted {
+interface AssetRequest {
   readonly id: string;
   readonly schematic: Schematic;
   readonly talos: string;
   readonly file: string;
 }
 
-function wantedOf(state: State, context: Context): Wanted | Response {
+function parseAssetRequest(state: State, context: Context): AssetRequest | Response {
   const talos = tagOf(context.req.param('version') ?? '');
   const id = context.req.param('schematic') ?? '';
   const refusal = whyNone(state, id, talos);
@@ -197,7 +197,7 @@ const CHECKSUM_FILE = /\.(?:sha256|sha512|sigstore\.json)$/;
 const IMAGE_FILE = /^(?:kernel-|initramfs-|cmdline-)?[a-z-]*(?:amd64|arm64)/i;
 
 async function serveImage(state: State, context: Context): Promise<Response> {
-  const wanted = wantedOf(state, context);
+  const wanted = parseAssetRequest(state, context);
   if (wanted instanceof Response) return wanted;
   if (CHECKSUM_FILE.test(wanted.file))
     return state.options.isEnterprise === true && wanted.file.endsWith('.sha256')
@@ -213,7 +213,7 @@ async function serveImage(state: State, context: Context): Promise<Response> {
   return withRange(context, contentOf(wanted));
 }
 
-function contentOf(wanted: Wanted): Buffer {
+function contentOf(wanted: AssetRequest): Buffer {
   const text = wanted.file.startsWith('cmdline-')
     ? `${argumentsOf(wanted, wanted.file.slice('cmdline-'.length)).join(' ')}\n`
     : undefined;
@@ -226,7 +226,7 @@ function contentOf(wanted: Wanted): Buffer {
 }
 
 /** A checksum line in the enterprise edition's format (siderolabs/image-factory enterprise/checksum). */
-function checksumLine(wanted: Wanted): string {
+function checksumLine(wanted: AssetRequest): string {
   return `${createHash('sha256').update(contentOf(wanted)).digest('hex')}  ${wanted.file}\n`;
 }
 
@@ -244,7 +244,7 @@ function serveInstaller(state: State, registry: InstallerRegistry, context: Cont
 }
 
 function servePxe(state: State, context: Context): Response {
-  const wanted = wantedOf(state, context);
+  const wanted = parseAssetRequest(state, context);
   if (wanted instanceof Response) return wanted;
   const arch = wanted.file.includes('arm64') ? 'arm64' : 'amd64';
   const base = `${new URL(context.req.url).origin}/image/${wanted.id}/${wanted.talos}`;
@@ -261,7 +261,7 @@ function servePxe(state: State, context: Context): Response {
 }
 
 /** `profile` is `<platform>-<arch>[-secureboot]`. */
-function argumentsOf({ schematic, talos }: Wanted, profile: string): readonly string[] {
+function argumentsOf({ schematic, talos }: AssetRequest, profile: string): readonly string[] {
   const match = /^(.+)-(amd64|arm64)(-secureboot)?$/.exec(profile);
   const { extraKernelArgs = [], meta = [] } = schematic.customization ?? {};
   const extra = [...metaKernelArgs(meta, talos), ...extraKernelArgs];

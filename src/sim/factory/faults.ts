@@ -37,7 +37,7 @@ export function createFaultPlan(): FaultPlan {
   return {
     add: ({ path, fault, times = 1 }) => void left.push({ path, fault, times }),
     take(path) {
-      const found = left.find((planned) => planned.times > 0 && isMeant(planned.path, path));
+      const found = left.find((planned) => planned.times > 0 && matchesPath(planned.path, path));
       if (found === undefined) return undefined;
       found.times -= 1;
       return found.fault;
@@ -99,6 +99,6 @@ async function cut(
   return new Response(body, answer);
 }
 
-function isMeant(planned: string, path: string): boolean {
+function matchesPath(planned: string, path: string): boolean {
   return path.includes(planned) && (!path.endsWith('.sha256') || planned.endsWith('.sha256'));
 }

@@ -9,7 +9,7 @@ export interface Hardware {
   readonly arch: 'amd64' | 'arm64';
 }
 
-export interface DhcpQuestion extends Hardware {
+export interface DhcpClientRequest extends Hardware {
   readonly xid: number;
   /** The offer to accept with a DHCPREQUEST. If absent, the message is a DHCPDISCOVER. */
   readonly accepts?: { readonly address: string; readonly server: string };
@@ -17,7 +17,7 @@ export interface DhcpQuestion extends Hardware {
   readonly isIpxe: boolean;
 }
 
-export function writeQuestion({ mac, uuid, arch, xid, accepts, isIpxe }: DhcpQuestion): Buffer {
+export function encodeDhcpRequest({ mac, uuid, arch, xid, accepts, isIpxe }: DhcpClientRequest): Buffer {
   const message = Buffer.alloc(240);
   message.set([1, 1, 6, 0]);
   message.writeUInt32BE(xid, 4);

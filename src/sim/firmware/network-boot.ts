@@ -6,7 +6,7 @@ import { request } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { sleep, type Clock } from '../../base/system.ts';
 import { identifyAsset } from '../factory/assets.ts';
-import { chooseBoot, writeQuestion, type BootChoice, type DhcpReply, type Hardware } from './dhcp.ts';
+import { chooseBoot, encodeDhcpRequest, type BootChoice, type DhcpReply, type Hardware } from './dhcp.ts';
 import type { DhcpPort } from './dhcp-port.ts';
 import { runIpxe } from './ipxe.ts';
 import { fetchTftp } from './tftp.ts';
@@ -108,14 +108,14 @@ async function askDhcp(
 ): Promise<BootChoice | undefined> {
   // Retries resend the same packet (Dhcp4Io.c), so a late reply to an earlier attempt still counts.
   const xid = parts.nextXid();
-  const message = writeQuestion({ ...hardware, xid, isIpxe });
+  const message = encodeDhcpRequest({ ...hardware, xid, isIpxe });
   for (const ms of WAITS_MS) {
     const offers = await replies(parts, { xid, message, type: 2, ms }, signal);
     const choice = chooseBoot(offers);
     if (choice === undefined) continue;
     const { address = '', server } = choice.lease;
     const accepts = { address, server };
-    const request = writeQuestion({ ...hardware, xid, isIpxe, accepts });
+    const request = encodeDhcpRequest({ ...hardware, xid, isIpxe, accepts });
     const acks = await replies(parts, { xid, message: request, type: 5, ms }, signal);
     if (acks.length === 0) continue;
     if (choice.kind === 'file') return choice;

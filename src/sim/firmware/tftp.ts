@@ -3,7 +3,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { sleep, type Clock } from '../../base/system.ts';
 
-export interface TftpErrand {
+export interface TftpFetchOptions {
   readonly server: string;
   readonly port?: number;
   readonly file: string;
@@ -18,22 +18,22 @@ const WINDOW = 4;
 /** The defaults for a server that ignores options (RFC 1350). */
 const PLAIN = { blockBytes: 512, window: 1 };
 /** Idle timeout between packets. The transfer as a whole has no limit. */
-const PATIENCE_MS = 4_000;
+const IDLE_TIMEOUT_MS = 4_000;
 
 /** Rejects with the firmware's error text. */
-export async function fetchTftp(errand: TftpErrand): Promise<Buffer> {
+export async function fetchTftp(errand: TftpFetchOptions): Promise<Buffer> {
   const size = await ask(errand, ['tsize', '0'], probeSize);
   const content = await ask(errand, [], receiveBlocks);
   if (content.length === size) return content;
   throw new Error(`PXE-E23: ${errand.file} has ${content.length} bytes, and its server said ${size}`);
 }
 
-type Taker<T> = (packet: Buffer, answer: (packet: Buffer) => void) => T | undefined;
+type PacketHandler<T> = (packet: Buffer, answer: (packet: Buffer) => void) => T | undefined;
 
 async function ask<T>(
-  { server, port = 69, file, from, clock, signal }: TftpErrand,
+  { server, port = 69, file, from, clock, signal }: TftpFetchOptions,
   more: readonly string[],
-  begin: () => Taker<T>,
+  begin: () => PacketHandler<T>,
 ): Promise<T> {
   const socket = createSocket('udp4');
   const ending = new AbortController();
@@ -45,7 +45,7 @@ async function ask<T>(
     const silence = async (): Promise<never> => {
       for (let before = -1; before !== packets;) {
         before = packets;
-        await sleep(clock, PATIENCE_MS, AbortSignal.any([signal, ending.signal]));
+        await sleep(clock, IDLE_TIMEOUT_MS, AbortSignal.any([signal, ending.signal]));
       }
       throw new Error(`PXE-E18: ${server} does not answer for ${file}`);
     };
@@ -76,7 +76,7 @@ async function bound(socket: Socket, address: string): Promise<void> {
   await listening;
 }
 
-function probeSize(): Taker<number> {
+function probeSize(): PacketHandler<number> {
   return (packet, answer) => {
     if (packet.readUInt16BE(0) !== 6) return undefined;
     answer(Buffer.concat([Buffer.of(0, 5, 0, 8), Buffer.from('User aborted the transfer\0')]));
@@ -84,7 +84,7 @@ function probeSize(): Taker<number> {
   };
 }
 
-function receiveBlocks(): Taker<Buffer> {
+function receiveBlocks(): PacketHandler<Buffer> {
   const blocks: Buffer[] = [];
   let { blockBytes, window } = PLAIN;
   return (packet, answer) => {

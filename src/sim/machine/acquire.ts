@@ -19,7 +19,7 @@ export function acquireConfig(turn: Turn): void {
 }
 
 /** Looks for a config in the kernel arguments. Called if STATE is empty. */
-export function obeyCommandLine(turn: Turn): void {
+export function loadConfigFromCommandLine(turn: Turn): void {
   if (takeInline(turn, 'talos.config.early')) return;
   if (downloadAddress(turn) === undefined) afterPlatform(turn);
   else updateRun(turn, { isFetchingConfig: true });

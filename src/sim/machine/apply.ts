@@ -164,12 +164,12 @@ function applyToSmallServer(turn: Turn, request: ApplyRequest, validator: Config
   return { kind: 'applied', mode: 'reboot', details: '', warnings: [] };
 }
 
-interface Judged {
+interface ApplyContext {
   readonly isMaintenance: boolean;
   readonly text: string;
 }
 
-function judge(verdict: Verdict, run: Run, { isMaintenance, text }: Judged): Refusal | undefined {
+function judge(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyContext): Refusal | undefined {
   const isSmallServer = isMaintenance && !maintenanceIsFullApi(run.version);
   if (verdict.kind === 'unreadable') {
     return isSmallServer && !maintenanceParseErrorIsInvalidArgument(run.version)

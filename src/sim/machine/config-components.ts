@@ -2,25 +2,25 @@
 import type { Component } from './component-config.ts';
 import { at, textMapAt, treeAt, type Tree } from './tree.ts';
 
-export interface ComponentWish {
+export interface DesiredComponent {
   readonly extraArgs: Readonly<Record<string, string>>;
   /** All other settings that restart the component when changed: environment, volumes, resources, config files. */
   readonly rest: Tree;
 }
 
-export interface ComponentWishes {
-  readonly kubelet: ComponentWish;
-  readonly components: Readonly<Record<Component, ComponentWish>>;
+export interface DesiredComponents {
+  readonly kubelet: DesiredComponent;
+  readonly components: Readonly<Record<Component, DesiredComponent>>;
 }
 
 type Kind = (name: string) => Tree | undefined;
 
-export function componentWishes(legacy: Tree | undefined, kind: Kind): ComponentWishes {
+export function desiredComponents(legacy: Tree | undefined, kind: Kind): DesiredComponents {
   const cluster = treeAt(legacy, 'cluster');
   const kubePrism = at(legacy, 'machine', 'features', 'kubePrism') ?? kind('KubePrismConfig');
   const endpoint = at(cluster, 'controlPlane', 'endpoint') ?? at(kind('KubeClusterConfig'), 'endpoint');
   return {
-    kubelet: wishOf(treeAt(legacy, 'machine', 'kubelet'), kind('KubeletConfig'), {
+    kubelet: desiredComponent(treeAt(legacy, 'machine', 'kubelet'), kind('KubeletConfig'), {
       // The kubelet reaches the API server through KubePrism or the endpoint (siderolabs/talos secrets/kubelet.go).
       server: kubePrism ?? endpoint,
       schedules: at(cluster, 'allowSchedulingOnControlPlanes'),
@@ -28,19 +28,22 @@ export function componentWishes(legacy: Tree | undefined, kind: Kind): Component
       nodeIP: at(kind('KubeNodeConfig'), 'nodeIP'),
     }),
     components: {
-      'kube-apiserver': wishOf(treeAt(cluster, 'apiServer'), kind('KubeAPIServerConfig'), {
+      'kube-apiserver': desiredComponent(treeAt(cluster, 'apiServer'), kind('KubeAPIServerConfig'), {
         admission: kind('KubeAdmissionControlConfig'),
         audit: kind('KubeAuditPolicyConfig'),
         authentication: kind('KubeAuthenticationConfig'),
         authorizer: kind('KubeAuthorizerConfig'),
       }),
-      'kube-controller-manager': wishOf(treeAt(cluster, 'controllerManager'), kind('KubeControllerManagerConfig')),
-      'kube-scheduler': wishOf(treeAt(cluster, 'scheduler'), kind('KubeSchedulerConfig')),
+      'kube-controller-manager': desiredComponent(
+        treeAt(cluster, 'controllerManager'),
+        kind('KubeControllerManagerConfig'),
+      ),
+      'kube-scheduler': desiredComponent(treeAt(cluster, 'scheduler'), kind('KubeSchedulerConfig')),
     },
   };
 }
 
-function wishOf(legacy: Tree, document: Tree | undefined, besides: Tree = {}): ComponentWish {
+function desiredComponent(legacy: Tree, document: Tree | undefined, besides: Tree = {}): DesiredComponent {
   const { image: _, extraArgs: __, ...own } = { ...legacy, ...document };
   const filled = Object.entries({ ...own, ...besides }).filter(([, value]) => value !== undefined);
   return {

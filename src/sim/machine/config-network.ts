@@ -3,10 +3,10 @@
  * become separate links, and member links lose their addresses.
  */
 import { isRecord, optional } from '../../base/record.ts';
-import { firewallWish, type FirewallWish } from './firewall.ts';
+import { desiredFirewall, type DesiredFirewall } from './firewall.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from './tree.ts';
 
-export interface LinkWish {
+export interface DesiredLink {
   /** Name or alias of the link; absent when a selector picks it. */
   readonly name?: string;
   readonly selector?: Tree;
@@ -18,7 +18,7 @@ export interface LinkWish {
   /** The metrics of those default routes that have one, by gateway. */
   readonly metrics?: Readonly<Record<string, number>>;
   /** All routes except default routes through a gateway. */
-  readonly routes?: readonly RouteWish[];
+  readonly routes?: readonly DesiredRoute[];
   readonly members: readonly string[];
   readonly parent?: string;
   readonly vlanId?: number;
@@ -26,15 +26,15 @@ export interface LinkWish {
 }
 
 /** Either field may be empty. */
-export interface RouteWish {
+export interface DesiredRoute {
   readonly destination: string;
   readonly gateway: string;
 }
 
-export interface NetworkWishes {
-  readonly links: readonly LinkWish[];
+export interface DesiredNetwork {
+  readonly links: readonly DesiredLink[];
   /** Absent if the config has no firewall documents. */
-  readonly firewall?: FirewallWish;
+  readonly firewall?: DesiredFirewall;
   readonly hostname?: string;
   /** `stable` derives the hostname from the machine's identity. */
   readonly autoHostname: 'stable' | 'off' | 'unset';
@@ -49,7 +49,7 @@ export interface NetworkWishes {
   readonly turnsDefaultDhcpOff: boolean;
 }
 
-export function readNetworkWishes(legacy: Tree | undefined, documents: readonly Tree[]): NetworkWishes {
+export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly Tree[]): DesiredNetwork {
   const ofKind = (kind: string): readonly Tree[] => documents.filter((document) => at(document, 'kind') === kind);
   const interfaces = listAt(legacy, 'machine', 'network', 'interfaces').filter(isRecord);
   const documentLinks = LINK_KINDS.flatMap(([kind, is]) => ofKind(kind).map((document) => fromDocument(document, is)));
@@ -59,7 +59,7 @@ export function readNetworkWishes(legacy: Tree | undefined, documents: readonly 
   const hostnameDocument = ofKind('HostnameConfig')[0];
   const hostname = textAt(legacy, 'machine', 'network', 'hostname') ?? textAt(hostnameDocument, 'hostname');
   const vip = vipOf(interfaces, ofKind('Layer2VIPConfig')[0]);
-  const firewall = firewallWish(ofKind('NetworkDefaultActionConfig')[0], ofKind('NetworkRuleConfig'));
+  const firewall = desiredFirewall(ofKind('NetworkDefaultActionConfig')[0], ofKind('NetworkRuleConfig'));
   return {
     links: [...interfaces.flatMap(fromInterface), ...documentLinks, ...dhcpLinks],
     ...(hostname === undefined ? {} : { hostname }),
@@ -91,7 +91,7 @@ export function readNetworkWishes(legacy: Tree | undefined, documents: readonly 
   };
 }
 
-const LINK_KINDS: readonly (readonly [string, LinkWish['kind']])[] = [
+const LINK_KINDS: readonly (readonly [string, DesiredLink['kind']])[] = [
   ['LinkConfig', 'physical'],
   ['BondConfig', 'bond'],
   ['BridgeConfig', 'bridge'],
@@ -102,11 +102,11 @@ const LINK_KINDS: readonly (readonly [string, LinkWish['kind']])[] = [
   ['VethConfig', 'other'],
 ];
 
-function plainLink(link: Partial<LinkWish>): LinkWish {
+function plainLink(link: Partial<DesiredLink>): DesiredLink {
   return { kind: 'physical', addresses: [], gateways: [], members: [], ...link };
 }
 
-function fromDocument(document: Tree, kind: LinkWish['kind']): LinkWish {
+function fromDocument(document: Tree, kind: DesiredLink['kind']): DesiredLink {
   const mtu = numberAt(document, 'mtu');
   const parent = textAt(document, 'parent');
   const vlanId = numberAt(document, 'vlanID');
@@ -124,7 +124,7 @@ function fromDocument(document: Tree, kind: LinkWish['kind']): LinkWish {
   });
 }
 
-function fromInterface(item: Tree): readonly LinkWish[] {
+function fromInterface(item: Tree): readonly DesiredLink[] {
   const name = textAt(item, 'interface');
   const selector = at(item, 'deviceSelector');
   const dhcp = flagAt(item, 'dhcp');
@@ -168,12 +168,12 @@ function fromInterface(item: Tree): readonly LinkWish[] {
   return [link, ...vlans];
 }
 
-function routesOf(link: unknown, destinationKey: string): Pick<LinkWish, 'gateways' | 'metrics' | 'routes'> {
+function routesOf(link: unknown, destinationKey: string): Pick<DesiredLink, 'gateways' | 'metrics' | 'routes'> {
   const all = listAt(link, 'routes').map((route) => ({
     destination: (textAt(route, destinationKey) ?? '').replace(/^(0\.0\.0\.0|::)\/0$/, ''),
     gateway: textAt(route, 'gateway') ?? '',
   }));
-  const isDefault = ({ destination, gateway }: RouteWish): boolean => destination === '' && gateway !== '';
+  const isDefault = ({ destination, gateway }: DesiredRoute): boolean => destination === '' && gateway !== '';
   return {
     gateways: all.filter(isDefault).map(({ gateway }) => gateway),
     metrics: Object.fromEntries(

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { parseSize } from '../../spec/size.ts';
 import { at, flagAt, listAt, textAt, type Tree } from './tree.ts';
 
-export interface VolumeWish {
+export interface DesiredVolume {
   /** Volume id, which is the partition label: `EPHEMERAL`, `u-data`. */
   readonly id: string;
   readonly label: 'system-volume' | 'user-volume' | 'raw-volume' | 'swap-volume' | 'existing-volume';
@@ -34,8 +34,8 @@ const EPHEMERAL_MIN = 2048 * MIB;
 const USER_MIN = 100 * MIB;
 
 /** The volumes in provisioning order: by wave, then non-growing first, then smaller maximum, then id (volumes.CompareVolumeConfigs). */
-export function volumeWishes(documents: readonly Tree[]): readonly VolumeWish[] {
-  const wishes = [state(documents), ephemeral(documents), ...documents.flatMap(ofDocument)];
+export function desiredVolumes(documents: readonly Tree[]): readonly DesiredVolume[] {
+  const wishes = [state(documents), ephemeral(documents), ...documents.flatMap(volumesFromDocument)];
   return wishes.toSorted(
     (left, right) =>
       left.wave - right.wave ||
@@ -45,7 +45,7 @@ export function volumeWishes(documents: readonly Tree[]): readonly VolumeWish[] 
   );
 }
 
-export function resolveMaxSize(wish: VolumeWish, available: number): number {
+export function resolveMaxSize(wish: DesiredVolume, available: number): number {
   const { maxSize } = wish;
   if (maxSize === undefined) return available;
   const bytes =
@@ -57,12 +57,12 @@ export function resolveMaxSize(wish: VolumeWish, available: number): number {
   return Math.min(bytes, available);
 }
 
-function byMaximum(left: VolumeWish, right: VolumeWish): number {
+function byMaximum(left: DesiredVolume, right: DesiredVolume): number {
   const [a, b] = [left, right].map(({ maxSize }) => (maxSize?.kind === 'bytes' ? maxSize.bytes : Infinity));
   return a === b ? 0 : (a ?? 0) < (b ?? 0) ? -1 : 1;
 }
 
-function state(documents: readonly Tree[]): VolumeWish {
+function state(documents: readonly Tree[]): DesiredVolume {
   const isEncrypted = documents.some((document) =>
     at(document, 'kind') === 'VolumeConfig' && textAt(document, 'name') === 'STATE'
       ? at(document, 'encryption') !== undefined
@@ -83,7 +83,7 @@ function state(documents: readonly Tree[]): VolumeWish {
   };
 }
 
-function ephemeral(documents: readonly Tree[]): VolumeWish {
+function ephemeral(documents: readonly Tree[]): DesiredVolume {
   const document = documents.findLast(
     (candidate) => at(candidate, 'kind') === 'VolumeConfig' && textAt(candidate, 'name') === 'EPHEMERAL',
   );
@@ -109,7 +109,7 @@ const KINDS = {
   ExistingVolumeConfig: { prefix: 'e', label: 'existing-volume', filesystem: 'none' },
 } as const;
 
-function ofDocument(document: Tree): readonly VolumeWish[] {
+function volumesFromDocument(document: Tree): readonly DesiredVolume[] {
   const kind = Object.entries(KINDS).find(([name]) => name === at(document, 'kind'))?.[1];
   const name = textAt(document, 'name');
   if (kind === undefined || name === undefined) return [];
@@ -137,7 +137,7 @@ function ofDocument(document: Tree): readonly VolumeWish[] {
   ];
 }
 
-function encryptionOf(document: Tree | undefined): Pick<VolumeWish, 'isEncrypted' | 'keys'> {
+function encryptionOf(document: Tree | undefined): Pick<DesiredVolume, 'isEncrypted' | 'keys'> {
   if (at(document, 'encryption') === undefined) return { isEncrypted: false };
   const keys = listAt(document, 'encryption', 'keys').map((key) =>
     createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 16),

@@ -4,9 +4,9 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { createHash } from 'node:crypto';
-import { volumeWishes, type VolumeWish } from './config-volumes.ts';
-import { componentWishes, type ComponentWishes } from './config-components.ts';
-import { readNetworkWishes, type NetworkWishes } from './config-network.ts';
+import { desiredVolumes, type DesiredVolume } from './config-volumes.ts';
+import { desiredComponents, type DesiredComponents } from './config-components.ts';
+import { readDesiredNetwork, type DesiredNetwork } from './config-network.ts';
 import { readDocuments } from './documents.ts';
 import { at, flagAt, listAt, textAt, textMapAt, textsAt, treeAt, type Tree } from './tree.ts';
 import { secretFacts, type SecretFacts } from './config-secrets.ts';
@@ -17,7 +17,7 @@ export interface PemPairFacts {
   readonly key?: string;
 }
 
-export interface InstallWish {
+export interface DesiredInstall {
   readonly device?: string;
   /** v1alpha1 `diskSelector`. */
   readonly selector?: Tree;
@@ -47,7 +47,7 @@ export interface ComponentImages {
   readonly etcd?: string;
 }
 
-export interface ConfigFacts extends ComponentWishes {
+export interface ConfigFacts extends DesiredComponents {
   /** False for a config of documents only: not enough to leave maintenance. */
   readonly isComplete: boolean;
   readonly documents: readonly Tree[];
@@ -67,8 +67,8 @@ export interface ConfigFacts extends ComponentWishes {
   readonly kubernetesCa?: PemPairFacts;
   readonly kubernetesCertSans: readonly string[];
   readonly secrets: SecretFacts;
-  readonly install?: InstallWish;
-  readonly network: NetworkWishes;
+  readonly install?: DesiredInstall;
+  readonly network: DesiredNetwork;
   readonly images: ComponentImages;
   readonly cni: 'flannel' | 'none' | 'custom';
   readonly hasProxy: boolean;
@@ -84,7 +84,7 @@ export interface ConfigFacts extends ComponentWishes {
   readonly schedulesOnControlPlane: boolean;
   readonly extensionServices: readonly string[];
   /** The volumes in provisioning order. */
-  readonly volumes: readonly VolumeWish[];
+  readonly volumes: readonly DesiredVolume[];
   readonly kernelModules: readonly string[];
   readonly sysctls: Readonly<Record<string, string>>;
   readonly sysfs: Readonly<Record<string, string>>;
@@ -146,14 +146,14 @@ export function readConfig(text: string): ConfigFacts {
       ...textsAt(kind('KubeAPIServerConfig'), 'certExtraSANs'),
     ],
     secrets: secretFacts(legacy, kind),
-    ...optional('install', installWish(legacy, kind('UnattendedInstallConfig'))),
-    network: readNetworkWishes(legacy, documents),
+    ...optional('install', desiredInstall(legacy, kind('UnattendedInstallConfig'))),
+    network: readDesiredNetwork(legacy, documents),
     ...kubernetesFacts(legacy, kind, role),
-    ...componentWishes(legacy, kind),
+    ...desiredComponents(legacy, kind),
     extensionServices: documents
       .filter((document) => at(document, 'kind') === 'ExtensionServiceConfig')
       .map((document) => textAt(document, 'name') ?? ''),
-    volumes: volumeWishes(documents),
+    volumes: desiredVolumes(documents),
     ...hostFacts(legacy, documents),
     inlineManifests: inlineManifests(legacy, documents),
   };
@@ -316,7 +316,7 @@ function taintsOf(taints: Readonly<Record<string, string>>, keepsWorkloadsOff: b
   return [...all, { key: CONTROL_PLANE, effect: 'NoSchedule' }];
 }
 
-function installWish(legacy: Tree | undefined, unattended: Tree | undefined): InstallWish | undefined {
+function desiredInstall(legacy: Tree | undefined, unattended: Tree | undefined): DesiredInstall | undefined {
   if (unattended !== undefined) {
     const image = textAt(unattended, 'installer', 'image');
     return {

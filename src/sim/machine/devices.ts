@@ -10,19 +10,19 @@ export function runningExtensions({ run }: Pick<RunningView, 'run'>): readonly s
   return (run.image.extensions ?? []).map((name) => name.replace(/^siderolabs\//, ''));
 }
 
-export function isDriven(view: RunningView, device: DeviceDefinition): boolean {
+export function hasDriver(view: RunningView, device: DeviceDefinition): boolean {
   const { extension, firmware, isListedOnly, driver } = device;
   if (firmware === undefined && extension !== undefined && !runningExtensions(view).includes(extension)) return false;
   return isListedOnly !== true || listedModules(view).includes(driver);
 }
 
-export function drivenDevices(view: RunningView): readonly DeviceDefinition[] {
-  return (view.machine.definition.devices ?? []).filter((device) => isDriven(view, device));
+export function devicesWithDriver(view: RunningView): readonly DeviceDefinition[] {
+  return (view.machine.definition.devices ?? []).filter((device) => hasDriver(view, device));
 }
 
 /** The configured modules that the image contains, plus the drivers of working devices. */
 export function loadedModules(view: RunningView): readonly string[] {
-  return [...new Set([...listedModules(view), ...drivenDevices(view).map(({ driver }) => driver)])].toSorted();
+  return [...new Set([...listedModules(view), ...devicesWithDriver(view).map(({ driver }) => driver)])].toSorted();
 }
 
 /** The extension of each module; all other modules are assumed to be in the base image. */
@@ -66,7 +66,7 @@ export function deviceLog(view: RunningView): readonly string[] {
         ? []
         : [`${driver} ${address}: Direct firmware load for ${firmware} failed with error -2`],
     ),
-    ...drivenDevices(view).flatMap(({ address, driver }) => {
+    ...devicesWithDriver(view).flatMap(({ address, driver }) => {
       if (driver === 'amdgpu') return [`[drm] amdgpu: 131072M of GTT memory ready.`];
       return driver === 'i915' ? [`i915 ${address}: [drm] GT0: GuC firmware i915/adlp_guc_70.bin version 70.44.1`] : [];
     }),

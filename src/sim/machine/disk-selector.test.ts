@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { makeMachine } from '../../../test/contract/sim-support.ts';
-import type { InstallWish } from './config.ts';
+import type { DesiredInstall } from './config.ts';
 import { chooseDisk } from './disk-selector.ts';
 import { newMachine } from './state.ts';
 
@@ -15,13 +15,13 @@ const MACHINE = newMachine(
   'seed',
 );
 
-function choose(wish: Partial<InstallWish>): string | undefined {
+function choose(wish: Partial<DesiredInstall>): string | undefined {
   const choice = chooseDisk(MACHINE, { wipe: false, isUnattended: false, reboots: true, ...wish });
   return choice.kind === 'found' ? choice.disk.name : undefined;
 }
 
 describe('the disk that an install wish means', () => {
-  it.each<readonly [string, Partial<InstallWish>, string | undefined]>([
+  it.each<readonly [string, Partial<DesiredInstall>, string | undefined]>([
     ['a device', { device: '/dev/sdb' }, 'sdb'],
     ['a device that is not there', { device: '/dev/vda' }, undefined],
     ['a udev name', { device: '/dev/disk/by-id/nvme-Samsung_990_N1' }, 'nvme0n1'],

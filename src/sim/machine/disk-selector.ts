@@ -3,7 +3,7 @@
  * wins.
  */
 import type { DiskDefinition } from '../definition.ts';
-import type { InstallWish } from './config.ts';
+import type { DesiredInstall } from './config.ts';
 import { evaluateDiskExpression } from './disk-expression.ts';
 import { diskLinks, reportedSerial } from './disk-links.ts';
 import { glob } from './network.ts';
@@ -18,7 +18,7 @@ export function presentDisks(machine: Machine): readonly DiskDefinition[] {
   return machine.definition.disks.filter((disk) => !machine.missingDisks.includes(disk.name));
 }
 
-export function chooseDisk(machine: Machine, wish: InstallWish): DiskChoice {
+export function chooseDisk(machine: Machine, wish: DesiredInstall): DiskChoice {
   const disks = presentDisks(machine);
   if (wish.match !== undefined)
     return first(

@@ -16,11 +16,11 @@ export function readDocuments(text: string): readonly ReadDocument[] {
   try {
     return parseDocuments(text, NEWEST.minor).map((node) => ({ value: plainValue(node), line: node.at.line }));
   } catch {
-    return readWithWords(text);
+    return readWithYamlLibrary(text);
   }
 }
 
-function readWithWords(text: string): readonly ReadDocument[] {
+function readWithYamlLibrary(text: string): readonly ReadDocument[] {
   const lines = new LineCounter();
   return [...parseAllDocuments(text, { lineCounter: lines })].map((document) => {
     const [error] = document.errors;

@@ -16,7 +16,7 @@ export interface Drain {
 }
 
 /** Cordons the Node if an API server is up. Returns undefined if the kubelet never joined, so there is nothing to drain. */
-export function drainOf(turn: Turn): Drain | undefined {
+export function cordonForDrain(turn: Turn): Drain | undefined {
   const cluster = clusterOf(turn);
   const name = nodeNameOf(turn);
   const node = cluster?.kubernetes.nodes[name];

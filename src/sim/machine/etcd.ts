@@ -51,10 +51,10 @@ export const HEALTH_PERIOD_MS = 20_000;
 const JOIN_PERIOD_MS = 3_500;
 const PROMOTE_PERIOD_MS = 15_000;
 /** How long a new member keeps trying to become a voter (promoteMember). */
-const PROMOTE_PATIENCE_MS = 10 * 60_000;
+const PROMOTE_TIMEOUT_MS = 10 * 60_000;
 /** The retry interval for image pulls (internal/pkg/containers/image/image.go). */
 const PULL_PERIOD_MS = 5_000;
-const PULL_PATIENCE_MS = 20 * 60_000;
+const PULL_TIMEOUT_MS = 20 * 60_000;
 
 export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { readonly kind: 'accepted' } {
   const run = runOf(turn);
@@ -108,7 +108,7 @@ export function isEtcdImagePulled(turn: Turn): boolean {
   // The same error is logged once.
   if (!log.some((line) => line.text === text)) updateRun(turn, { log: [...log, { at: machineNow(turn), text }] });
   const since = services['etcd']?.notes.findLast(({ state }) => state === 'Preparing')?.at ?? machineNow(turn);
-  if (machineNow(turn) - since < PULL_PATIENCE_MS) startJob(turn, 'etcd-pull', PULL_PERIOD_MS);
+  if (machineNow(turn) - since < PULL_TIMEOUT_MS) startJob(turn, 'etcd-pull', PULL_PERIOD_MS);
   else {
     setService(turn, 'etcd', 'Failed', `${PULL_FAILED} "${image}": 1 error(s) occurred:\n\t${why}`);
     updateRun(turn, { etcd: 'failed' });
@@ -225,13 +225,15 @@ function beginCluster(turn: Turn, around: ClusterState): void {
     : around;
   const empty = withoutObjects(before.kubernetes);
   const kubernetes =
-    restored === undefined ? empty : { ...unheard(restored, turn.now), apiServers: empty.apiServers, vips: empty.vips };
+    restored === undefined
+      ? empty
+      : { ...withKubeletsDown(restored, turn.now), apiServers: empty.apiServers, vips: empty.vips };
   updateCluster(turn, { ...before, etcd: bootstrapEtcd(before.etcd, member), kubernetes });
   keepData(turn, before.id, member.id);
 }
 
 /** A restored Node keeps its status from the snapshot until its kubelet reports or the grace period ends. */
-function unheard(kubernetes: KubernetesCluster, now: number): KubernetesCluster {
+function withKubeletsDown(kubernetes: KubernetesCluster, now: number): KubernetesCluster {
   const nodes = Object.values(kubernetes.nodes).map((node) => ({ ...node, isKubeletUp: false, heardAt: now }));
   return { ...kubernetes, nodes: Object.fromEntries(nodes.map((node) => [node.name, node])) };
 }
@@ -280,7 +282,7 @@ export function promoteLearner(turn: Turn): void {
   if (cluster === undefined || member === undefined || !member.isLearner) return;
   if (hasQuorum(cluster.etcd) && member.isUp)
     updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isLearner: false }) });
-  else if (turn.now - member.since < PROMOTE_PATIENCE_MS) startJob(turn, 'etcd-promote', PROMOTE_PERIOD_MS);
+  else if (turn.now - member.since < PROMOTE_TIMEOUT_MS) startJob(turn, 'etcd-promote', PROMOTE_PERIOD_MS);
 }
 
 /** etcd's error text if it would refuse to remove this machine's member. Undefined if removal is allowed or there is no member. */

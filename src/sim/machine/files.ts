@@ -1,7 +1,7 @@
 /** The few files and folders of a simulated machine that tools read or look for. */
 import { kernelBootId } from './container.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
-import { drivenDevices, loadedModules, runningExtensions } from './devices.ts';
+import { devicesWithDriver, loadedModules, runningExtensions } from './devices.ts';
 import { kernelCmdline } from './resources/node.ts';
 import type { RunningView } from './resources/resource.ts';
 import { scratchFiles } from './scratch-files.ts';
@@ -155,7 +155,7 @@ function deviceFiles(view: RunningView): readonly (readonly [string, string])[] 
     ...(definition.manufacturer === 'QEMU' && definition.hasNestedVirtualization !== true
       ? []
       : ([['/dev/kvm', '']] as const)),
-    ...drivenDevices(view).flatMap(({ files = [], driver }) =>
+    ...devicesWithDriver(view).flatMap(({ files = [], driver }) =>
       files.map((path) => [path, path.startsWith('/proc/') ? `${driver} simulated\n` : ''] as const),
     ),
     ...(runningExtensions(view).some((name) => name.startsWith('nvidia-container-toolkit-')) &&

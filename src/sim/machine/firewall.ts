@@ -2,7 +2,7 @@
 import { overlaps, parseCidr, type Cidr } from '../../spec/ip.ts';
 import { listAt, textAt, type Tree } from './tree.ts';
 
-export interface FirewallWish {
+export interface DesiredFirewall {
   readonly blocks: boolean;
   readonly rules: readonly FirewallRule[];
 }
@@ -13,7 +13,7 @@ interface FirewallRule {
   readonly except: readonly string[];
 }
 
-export function firewallWish(action: Tree | undefined, rules: readonly Tree[]): FirewallWish | undefined {
+export function desiredFirewall(action: Tree | undefined, rules: readonly Tree[]): DesiredFirewall | undefined {
   if (action === undefined && rules.length === 0) return undefined;
   return {
     blocks: textAt(action, 'ingress') === 'block',
@@ -38,7 +38,7 @@ function ruleOf(rule: Tree): FirewallRule {
  * is accepted (network/nftables_chain_config.go).
  */
 export function takesConnections(
-  firewall: FirewallWish | undefined,
+  firewall: DesiredFirewall | undefined,
   port: number,
   neighbours: readonly string[],
 ): boolean {

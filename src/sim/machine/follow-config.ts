@@ -6,7 +6,7 @@ import { setApiServer } from '../cluster/kubernetes.ts';
 import { seededHex } from '../seeded.ts';
 import { componentImage, COMPONENTS, componentVersion, type Component } from './component-config.ts';
 import type { ConfigFacts } from './config.ts';
-import { CERTIFICATE_NAMES, NODE_IP, wantedOfPlace } from './follow-place.ts';
+import { CERTIFICATE_NAMES, NODE_IP, desiredNodeIdentity } from './follow-place.ts';
 import { setService } from './services.ts';
 import { at, textAt } from './tree.ts';
 import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
@@ -16,7 +16,7 @@ import type { KubernetesSecrets } from './config-secrets.ts';
 const FOLLOW_MS = 500;
 
 /** A service or static pod that restarts when its config changes. Extension services are keyed by id. Times use the machine's clock. */
-export interface FollowingPart {
+export interface TrackedComponent {
   readonly wanted: string;
   readonly wantedAt: number;
   /** The config version that the component started with. Absent before it starts. */
@@ -34,19 +34,19 @@ export interface FollowingPart {
   readonly maxPods?: string;
 }
 
-export type FollowingParts = Readonly<Record<string, FollowingPart>>;
+export type TrackedComponents = Readonly<Record<string, TrackedComponent>>;
 
 export function followConfig(turn: Turn): void {
   noteWanted(turn);
   if (runOf(turn).kubelet !== 'down')
     for (const part of [NODE_IP, CERTIFICATE_NAMES])
       if (runOf(turn).following[part]?.started === undefined) noteStart(turn, part);
-  const late = lateParts(turn);
+  const late = outdatedComponents(turn);
   if (late.some((part) => !isPod(part)) && !hasJob(turn, 'follow-config')) startJob(turn, 'follow-config', FOLLOW_MS);
   if (late.some(isPod) && !hasJob(turn, 'follow-pods')) startJob(turn, 'follow-pods', turn.latencies.podSync);
 }
 
-function lateParts(turn: Turn): readonly string[] {
+function outdatedComponents(turn: Turn): readonly string[] {
   return Object.entries(runOf(turn).following).flatMap(([part, { isBehind }]) => (isBehind === true ? part : []));
 }
 
@@ -55,13 +55,13 @@ function isPod(part: string): boolean {
 }
 
 export function replaceChangedPods(turn: Turn): void {
-  for (const pod of lateParts(turn).filter(isPod)) restartPod(turn, pod);
+  for (const pod of outdatedComponents(turn).filter(isPod)) restartPod(turn, pod);
 }
 
 function noteWanted(turn: Turn): void {
   const { config, following } = runOf(turn);
   if (config === undefined) return;
-  const all = { ...wantedOf(config.facts), ...wantedOfPlace(turn, following[CERTIFICATE_NAMES]?.wanted) };
+  const all = { ...desiredVersions(config.facts), ...desiredNodeIdentity(turn, following[CERTIFICATE_NAMES]?.wanted) };
   const changed = Object.entries(all).filter(([part, wanted]) => following[part]?.wanted !== wanted);
   if (changed.length === 0) return;
   const wantedAt = machineNow(turn);
@@ -92,7 +92,7 @@ export function noteStart(turn: Turn, part: string): void {
 }
 
 export function restartChanged(turn: Turn): void {
-  for (const part of lateParts(turn)) {
+  for (const part of outdatedComponents(turn)) {
     if (part === 'kubelet') restartKubelet(turn);
     else if (part === NODE_IP) {
       noteStart(turn, part);
@@ -152,7 +152,7 @@ function restartPod(turn: Turn, pod: string): void {
 /** Cached per config, since the versions are needed after every state change. */
 const known = new WeakMap<ConfigFacts, Readonly<Record<string, string>>>();
 
-function wantedOf(facts: ConfigFacts): Readonly<Record<string, string>> {
+function desiredVersions(facts: ConfigFacts): Readonly<Record<string, string>> {
   const wanted = known.get(facts) ?? versionsIn(facts);
   known.set(facts, wanted);
   return wanted;
@@ -167,7 +167,7 @@ function podVersion(facts: ConfigFacts, pod: Component): string {
 }
 
 /** The version of the component's own config with which a static pod was started. */
-export function startedVersion(pod: FollowingPart | undefined): string | undefined {
+export function startedVersion(pod: TrackedComponent | undefined): string | undefined {
   return pod?.started?.split('/')[0];
 }
 

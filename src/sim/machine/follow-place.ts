@@ -4,7 +4,7 @@
  */
 import { isServed, memberOf, updateMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
-import { parseIp, passes } from '../../spec/ip.ts';
+import { parseIp, passesSubnetFilter } from '../../spec/ip.ts';
 import type { ConfigFacts } from './config.ts';
 import { networkOf } from './network.ts';
 import { isHealthy } from './services.ts';
@@ -17,7 +17,7 @@ export const NODE_IP = 'node-ip';
 export const CERTIFICATE_NAMES = 'certificate-names';
 
 /** `before` lists the certificate names so far. Names are never removed while the machine runs. */
-export function wantedOfPlace(turn: Turn, before: string | undefined): Readonly<Record<string, string>> {
+export function desiredNodeIdentity(turn: Turn, before: string | undefined): Readonly<Record<string, string>> {
   const { hostname } = networkOf(machineOf(turn), runOf(turn).config?.facts.network, turn.world.seed);
   const own = ownAddresses(turn);
   const first = [own.find((ip) => !ip.includes(':')), own.find((ip) => ip.includes(':'))];
@@ -40,7 +40,7 @@ export function ownAddresses(turn: Turn): readonly string[] {
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const subnets = nodeSubnetsOf(facts);
   const all = inOrder(shared === undefined ? own : [...own, shared]);
-  const valid = all.filter((ip) => subnets.length === 0 || passes(ip, subnets));
+  const valid = all.filter((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
   return valid.length === 0 ? inOrder(own) : valid;
 }
 
@@ -96,7 +96,7 @@ export function advertisedIp(turn: Turn): string | undefined {
   const kubernetes = clusterOf(turn)?.kubernetes;
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const all = inOrder(shared === undefined ? own : [...own, shared]);
-  return all.find((ip) => subnets.length === 0 || passes(ip, subnets));
+  return all.find((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
 }
 
 function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: string): readonly string[] {
@@ -117,5 +117,5 @@ export function listenSubnetsOf(turn: Turn): readonly string[] {
 export function listensAtPeerUrl({ run, member }: MachineView): boolean {
   const subnets = run?.etcdListensOn ?? [];
   if (member === undefined || subnets.length === 0) return true;
-  return passes(new URL(member.peerUrl).hostname.replaceAll(/[[\]]/g, ''), subnets);
+  return passesSubnetFilter(new URL(member.peerUrl).hostname.replaceAll(/[[\]]/g, ''), subnets);
 }

@@ -24,7 +24,7 @@ function talosCas({ talosCa, acceptedCas }: ConfigFacts): readonly string[] {
   return talosCa === undefined ? acceptedCas : [talosCa.crt, ...acceptedCas];
 }
 
-function planesAround(turn: Turn, { clusterKey }: ConfigFacts): readonly Run[] {
+function runningControlPlanes(turn: Turn, { clusterKey }: ConfigFacts): readonly Run[] {
   return Object.values(turn.world.machines).flatMap(({ run }) =>
     run?.config?.facts.clusterKey === clusterKey && run.config.facts.role === 'controlplane' ? run : [],
   );
@@ -38,9 +38,9 @@ export function askTrustd(turn: Turn): boolean {
   const { config, apiCertificate, apiGeneration } = runOf(turn);
   if (config === undefined) return false;
   const { facts } = config;
-  const asked = askedBy(facts);
+  const asked = certificateRequestKey(facts);
   if (apiCertificate?.asked === asked) return true;
-  for (const { services, config: theirs } of planesAround(turn, facts)) {
+  for (const { services, config: theirs } of runningControlPlanes(turn, facts)) {
     const issuer = theirs?.facts.talosCa?.crt;
     if (theirs === undefined || issuer === undefined || services['trustd']?.state !== 'Running') continue;
     if (theirs.facts.secrets.trustdToken !== facts.secrets.trustdToken || !talosCas(facts).includes(issuer)) continue;
@@ -56,7 +56,7 @@ export function askTrustd(turn: Turn): boolean {
 /** Cached, since the value is needed after every state change. */
 const requests = new WeakMap<ConfigFacts, string>();
 
-function askedBy(facts: ConfigFacts): string {
+function certificateRequestKey(facts: ConfigFacts): string {
   const asked = requests.get(facts) ?? [facts.secrets.trustdToken, ...talosCas(facts)].join();
   requests.set(facts, asked);
   return asked;
@@ -79,7 +79,9 @@ function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
   const member = cluster && memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined || wanted === undefined || runOf(turn).etcd !== 'running') return;
   if (runOf(turn).etcdCa === undefined) updateRun(turn, { etcdCa: wanted });
-  const peers = planesAround(turn, facts).flatMap(({ etcd, etcdCa }) => (etcd === 'running' ? (etcdCa ?? []) : []));
+  const peers = runningControlPlanes(turn, facts).flatMap(({ etcd, etcdCa }) =>
+    etcd === 'running' ? (etcdCa ?? []) : [],
+  );
   const same = peers.filter((ca) => ca === wanted).length;
   const isShutOut = runOf(turn).etcdCa !== wanted || (same < peers.length && same <= peers.length / 2);
   if (isShutOut ? member.isUp : member.isShutOut === true)
@@ -91,7 +93,9 @@ function followKubeletCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
   if (cluster === undefined || kubelet === 'down') return;
   const { acceptedCas, bootstrapToken } = facts.secrets.kubelet;
-  const servers = planesAround(turn, facts).flatMap(({ following }) => following['kube-apiserver']?.secrets ?? []);
+  const servers = runningControlPlanes(turn, facts).flatMap(
+    ({ following }) => following['kube-apiserver']?.secrets ?? [],
+  );
   const trusted = servers.filter(({ ca }) => ca !== undefined && acceptedCas.includes(ca.crt));
   if (servers.length === 0 || acceptedCas.length === 0) return;
   const hasCertificate = typeof kubeletCa === 'string' && acceptedCas.includes(kubeletCa);

@@ -56,14 +56,14 @@ export function foreignContent(disk: DiskDefinition, holding: DiskHolding, seed:
   }
 }
 
-interface Laid {
+interface PartitionLayout {
   readonly label: string;
   readonly content: string;
   readonly type: string;
   readonly size: number;
 }
 
-function partitioned(disk: DiskDefinition, seed: Seed, laid: readonly Laid[]): DiskContent {
+function partitioned(disk: DiskDefinition, seed: Seed, laid: readonly PartitionLayout[]): DiskContent {
   const partitions: Partition[] = [];
   let offset = MIB;
   for (const [position, part] of laid.entries()) {

@@ -2,7 +2,7 @@
 import type { BootImage } from '../definition.ts';
 import { hasApiDuringInstall, hasUnattendedInstall, installerTakesHost, parseTalosVersion } from '../versions.ts';
 import { seededUuid } from '../seeded.ts';
-import type { InstallWish } from './config.ts';
+import type { DesiredInstall } from './config.ts';
 import { allocate, BLANK, type DiskContent } from './disk-content.ts';
 import { chooseDisk, presentDisks } from './disk-selector.ts';
 import type { SequenceOptions } from './state.ts';
@@ -100,11 +100,11 @@ export function reconcileInstall(turn: Turn): void {
   if (choice.kind === 'found') runInstaller(turn, wish, choice.disk.name);
 }
 
-function isUnattended(turn: Turn, wish: InstallWish): boolean {
+function isUnattended(turn: Turn, wish: DesiredInstall): boolean {
   return wish.isUnattended && hasUnattendedInstall(runOf(turn).version);
 }
 
-function runInstaller(turn: Turn, wish: InstallWish, disk: string): void {
+function runInstaller(turn: Turn, wish: DesiredInstall, disk: string): void {
   const run = runOf(turn);
   const image = wish.image === undefined ? run.image : pulledImage(turn, wish.image);
   const sequence = run.sequence ?? { name: 'boot', options: {} };
@@ -122,7 +122,7 @@ function runInstaller(turn: Turn, wish: InstallWish, disk: string): void {
 const NOT_FOUND_MS = 130_000;
 
 /** containerd's error text if the image is missing (recordings 07: ImagePull of an image that does not exist). */
-function whyNoImage(turn: Turn, { image }: Pick<InstallWish, 'image'>): string | undefined {
+function whyNoImage(turn: Turn, { image }: Pick<DesiredInstall, 'image'>): string | undefined {
   const pulled = image === undefined ? undefined : turn.pull?.(image);
   return pulled?.kind === 'missing' ? pullError(image ?? '', pulled.why) : undefined;
 }

@@ -2,7 +2,7 @@
 import { claimShared } from '../cluster/kube-vip.ts';
 import { withoutKubelet } from '../cluster/kubernetes.ts';
 import { setHealth, setService } from './services.ts';
-import { obeyCommandLine } from './acquire.ts';
+import { loadConfigFromCommandLine } from './acquire.ts';
 import { secureApi } from './boot.ts';
 import { revertTrial } from './apply.ts';
 import {
@@ -54,7 +54,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   'kexec-kernel': bootInstalled,
   maintenance: enterMaintenance,
   'wipe-boot': wipeAndRestart,
-  'command-line': obeyCommandLine,
+  'command-line': loadConfigFromCommandLine,
   'load-config': loadStoredConfig,
   'secure-api': secureApi,
   install: finishInstall,

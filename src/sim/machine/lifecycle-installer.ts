@@ -1,11 +1,11 @@
 /** The installer as LifecycleService runs it: in the background, without a sequence or a reboot. */
 import { hasInstallerExitCodes, logsLifecycleAsFields } from '../versions.ts';
 import { freshSystemDisk, imageOf, whyUpgradeFails, writeBootEntry } from './install.ts';
-import type { InstallerOrder, Machine } from './state.ts';
+import type { InstallerRequest, Machine } from './state.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
 
 /** Returns the error with which the installer will end, if it fails. */
-export function startInstaller(turn: Turn, order: InstallerOrder): string | undefined {
+export function startInstaller(turn: Turn, order: InstallerRequest): string | undefined {
   const { installation } = machineOf(turn);
   const { reference } = order;
   const error = installation && whyUpgradeFails(turn, imageOf(reference, runOf(turn).image, turn.world.images));

@@ -12,7 +12,7 @@ import { hasNetworkDocuments, type TalosVersion } from '../versions.ts';
 import { readDocuments } from './documents.ts';
 import { at, textAt, type Tree } from './tree.ts';
 
-export interface PlacedDocument {
+export interface DocumentWithLine {
   readonly tree: Tree;
   readonly line: number;
   /** True if the document is a scalar or a list instead of a map. */
@@ -20,7 +20,7 @@ export interface PlacedDocument {
 }
 
 /** Throws the error of the YAML library for text that is not YAML. */
-export function placeDocuments(text: string): readonly PlacedDocument[] {
+export function readDocumentsWithLines(text: string): readonly DocumentWithLine[] {
   return readDocuments(text)
     .filter(({ value }) => value !== null)
     .map(({ value, line }) =>
@@ -28,7 +28,7 @@ export function placeDocuments(text: string): readonly PlacedDocument[] {
     );
 }
 
-export function findLoadError(documents: readonly PlacedDocument[], version: TalosVersion): string | undefined {
+export function findLoadError(documents: readonly DocumentWithLine[], version: TalosVersion): string | undefined {
   if (documents.length === 0) return 'config not found';
   const other = documents.find((document) => document.isOther);
   if (other !== undefined)
@@ -43,7 +43,7 @@ export function findLoadError(documents: readonly PlacedDocument[], version: Tal
 /** Rewrites a validation finding as Talos' own error text, if that text is known. */
 export function loadErrorText(text: string, finding: ConfigFinding, version: TalosVersion): string {
   if (!finding.message.includes('has no key') || finding.path.length === 0) return finding.message;
-  const documents = placeDocuments(text);
+  const documents = readDocumentsWithLines(text);
   const kind = finding.document?.kind === 'v1alpha1' ? undefined : finding.document?.kind;
   const found = documents.find(
     ({ tree }) =>
@@ -59,7 +59,7 @@ function unknownKeys(nested: unknown): string {
   return `unknown keys found during decoding:\n${stringify(nested, { indent: 4, lineWidth: 0 })}`;
 }
 
-function named({ tree, line }: PlacedDocument, message: string, version: TalosVersion): string {
+function named({ tree, line }: DocumentWithLine, message: string, version: TalosVersion): string {
   return hasNetworkDocuments(version)
     ? `error decoding document ${identity(tree)} (line ${line}): ${message}`
     : message;
@@ -90,7 +90,7 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }
 
-function duplicateError(documents: readonly PlacedDocument[], version: TalosVersion): string | undefined {
+function duplicateError(documents: readonly DocumentWithLine[], version: TalosVersion): string | undefined {
   const seen = new Set<string>();
   for (const { tree, line } of documents) {
     const id = identity(tree);

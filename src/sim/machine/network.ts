@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import { isInside } from '../../spec/ip.ts';
 import type { InitialAddress, LinkDefinition } from '../definition.ts';
 import { seededHex } from '../seeded.ts';
-import type { LinkWish, NetworkWishes, RouteWish } from './config-network.ts';
+import type { DesiredLink, DesiredNetwork, DesiredRoute } from './config-network.ts';
 import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
@@ -28,7 +28,7 @@ export interface EffectiveLink extends Attachment {
   readonly name: string;
   readonly alias?: string;
   readonly mac: string;
-  readonly kind: LinkWish['kind'];
+  readonly kind: DesiredLink['kind'];
   readonly mtu: number;
   readonly isUp: boolean;
   readonly definition?: LinkDefinition;
@@ -43,7 +43,7 @@ export interface EffectiveNetwork {
   readonly addresses: readonly EffectiveAddress[];
   readonly gateways: readonly DefaultRoute[];
   /** The config's non-default routes that the kernel accepts. */
-  readonly routes: readonly (RouteWish & { readonly link: string })[];
+  readonly routes: readonly (DesiredRoute & { readonly link: string })[];
   readonly hostname: string;
   readonly domain: string;
   readonly nameservers: readonly string[];
@@ -58,21 +58,21 @@ export interface EffectiveNetwork {
 const DEFAULT_TIMESERVERS = ['time.cloudflare.com'];
 
 /** Caches `networkOf`, which runs at every step of every machine although its input seldom changes. */
-const made = new WeakMap<Machine['leases'], Made>();
+const networkCache = new WeakMap<Machine['leases'], CachedNetwork>();
 
-interface Made {
+interface CachedNetwork {
   readonly definition: Machine['definition'];
   readonly surroundings: Machine['surroundings'];
   readonly meta: string | undefined;
-  readonly wishes: NetworkWishes | undefined;
+  readonly wishes: DesiredNetwork | undefined;
   readonly seed: string;
   readonly network: EffectiveNetwork;
 }
 
-export function networkOf(machine: Machine, wishes: NetworkWishes | undefined, seed: string): EffectiveNetwork {
+export function networkOf(machine: Machine, wishes: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
   const { definition, leases, surroundings } = machine;
   const meta = machine.meta[NETWORK_ID];
-  const before = made.get(leases);
+  const before = networkCache.get(leases);
   if (
     before?.definition === definition &&
     before.wishes === wishes &&
@@ -82,11 +82,11 @@ export function networkOf(machine: Machine, wishes: NetworkWishes | undefined, s
   )
     return before.network;
   const network = effectiveNetwork(machine, wishes, seed);
-  made.set(leases, { definition, surroundings, meta, wishes, seed, network });
+  networkCache.set(leases, { definition, surroundings, meta, wishes, seed, network });
   return network;
 }
 
-function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, seed: string): EffectiveNetwork {
+function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
   const physical = machine.definition.links;
   const slaves = new Map(
     (wishes?.links ?? [])
@@ -97,7 +97,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
   for (const link of physical) {
-    const own = (wishes?.links ?? []).filter((wish) => isWishFor(wish, link, wishes));
+    const own = (wishes?.links ?? []).filter((wish) => appliesToLink(wish, link, wishes));
     const master = slaves.get(link.name);
     const runsDhcp = master === undefined && doesDhcp(own, wishes);
     links.push(effectiveLink(link, own, { master, runsDhcp, wishes }));
@@ -135,7 +135,7 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
     wishes === undefined || wishes.nameservers.length === 0 ? DEFAULT_NAMESERVERS : wishes.nameservers;
   return {
     links,
-    ...reachOf({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
+    ...connectivity({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
     gateways: acceptedRoutes(gateways),
     routes: links.flatMap((link) => routesOn(link, addresses, wishes)),
     hostname,
@@ -150,10 +150,10 @@ function effectiveNetwork(machine: Machine, wishes: NetworkWishes | undefined, s
 function routesOn(
   { name, definition }: EffectiveLink,
   addresses: readonly EffectiveAddress[],
-  wishes: NetworkWishes | undefined,
+  wishes: DesiredNetwork | undefined,
 ): EffectiveNetwork['routes'] {
   const routes = (wishes?.links ?? [])
-    .filter((wish) => (definition === undefined ? wish.name === name : isWishFor(wish, definition, wishes)))
+    .filter((wish) => (definition === undefined ? wish.name === name : appliesToLink(wish, definition, wishes)))
     .flatMap((wish) => wish.routes ?? []);
   const networks = [
     'fe80::/10',
@@ -167,9 +167,9 @@ function routesOn(
 
 /** The names of the physical links beneath a link. Members chosen by a selector are not resolved. */
 function portsOf(
-  wish: LinkWish,
+  wish: DesiredLink,
   links: readonly LinkDefinition[],
-  wishes: NetworkWishes | undefined,
+  wishes: DesiredNetwork | undefined,
 ): readonly string[] {
   const all = links.map(({ name }) => name);
   const beneath = wish.kind === 'vlan' && wish.parent !== undefined ? [wish.parent] : wish.members;
@@ -185,7 +185,7 @@ function portsOf(
 }
 
 /** Computes the machine's connectivity with these settings in its surrounding network. */
-function reachOf(
+function connectivity(
   {
     links,
     addresses,
@@ -237,7 +237,7 @@ interface Collected {
 
 function addStatic(
   link: string,
-  wishes: readonly LinkWish[],
+  wishes: readonly DesiredLink[],
   addresses: EffectiveAddress[],
   gateways: DefaultRoute[],
 ): void {
@@ -271,7 +271,7 @@ function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], run
   }
 }
 
-function doesDhcp(own: readonly LinkWish[], wishes: NetworkWishes | undefined): boolean {
+function doesDhcp(own: readonly DesiredLink[], wishes: DesiredNetwork | undefined): boolean {
   if (own.some((wish) => wish.dhcp === true)) return true;
   if (own.length > 0) return false;
   return wishes === undefined || !wishes.turnsDefaultDhcpOff;
@@ -280,10 +280,10 @@ function doesDhcp(own: readonly LinkWish[], wishes: NetworkWishes | undefined): 
 interface LinkContext {
   readonly master: string | undefined;
   readonly runsDhcp: boolean;
-  readonly wishes: NetworkWishes | undefined;
+  readonly wishes: DesiredNetwork | undefined;
 }
 
-function effectiveLink(link: LinkDefinition, own: readonly LinkWish[], context: LinkContext): EffectiveLink {
+function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], context: LinkContext): EffectiveLink {
   const alias = context.wishes?.aliases.find((item) => matchesAlias(item.match, link))?.name;
   return {
     name: link.name,
@@ -303,14 +303,14 @@ function effectiveLink(link: LinkDefinition, own: readonly LinkWish[], context: 
 
 function vipsOn(
   names: readonly (string | undefined)[],
-  own: readonly LinkWish[],
-  wishes: NetworkWishes | undefined,
+  own: readonly DesiredLink[],
+  wishes: DesiredNetwork | undefined,
 ): readonly string[] {
   const documents = (wishes?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
   return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
 }
 
-function isWishFor(wish: LinkWish, link: LinkDefinition, wishes: NetworkWishes | undefined): boolean {
+function appliesToLink(wish: DesiredLink, link: LinkDefinition, wishes: DesiredNetwork | undefined): boolean {
   if (wish.kind !== 'physical') return false;
   if (wish.name !== undefined) {
     if (wish.name === link.name) return true;
@@ -345,7 +345,7 @@ export function glob(pattern: string, text: string): boolean {
 /** Without a configured hostname, Talos derives one from the first address, or from the machine's identity if stable hostnames are on. */
 function hostnameOf(
   machine: Machine,
-  wishes: NetworkWishes | undefined,
+  wishes: DesiredNetwork | undefined,
   addresses: readonly EffectiveAddress[],
   seed: string,
 ): string {

@@ -8,7 +8,7 @@ import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { acquireConfig, argumentOf } from './acquire.ts';
 import { activateConfig } from './boot.ts';
 import { presentDisks } from './disk-selector.ts';
-import { findLoadError, placeDocuments } from './load-error.ts';
+import { findLoadError, readDocumentsWithLines } from './load-error.ts';
 import { metaOfMedium } from './meta-network.ts';
 import { startBaseService } from './services.ts';
 import type { Machine } from './state.ts';
@@ -229,7 +229,7 @@ export function loadStoredConfig(turn: Turn): void {
   const { version } = runOf(turn);
   // Only after a downgrade can Talos meet a document that it does not know.
   const isOlder = compareVersions(version.text, machineOf(turn).installation?.previous?.talos ?? version.text) < 0;
-  const error = isOlder ? findLoadError(placeDocuments(config), version) : undefined;
+  const error = isOlder ? findLoadError(readDocumentsWithLines(config), version) : undefined;
   if (error === undefined) activateConfig(turn, config);
   else emit(turn, { kind: 'config-error', error: `failed to load config from STATE: ${error}`, phase: 'load' });
 }

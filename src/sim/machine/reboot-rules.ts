@@ -32,11 +32,11 @@ const IMMEDIATE_FEATURES = [
 ];
 
 export function needsReboot(before: string, after: string): boolean {
-  return JSON.stringify(lasting(before)) !== JSON.stringify(lasting(after));
+  return JSON.stringify(rebootOnlyFields(before)) !== JSON.stringify(rebootOnlyFields(after));
 }
 
 /** The v1alpha1 fields whose changes need a reboot. */
-function lasting(text: string): Tree {
+function rebootOnlyFields(text: string): Tree {
   const legacy = parseDocuments(text).find((document) => at(document, 'kind') === undefined) ?? {};
   const machine = without(treeAt(legacy, 'machine'), [...IMMEDIATE_MACHINE, 'features']);
   const features = without(treeAt(legacy, 'machine', 'features'), IMMEDIATE_FEATURES);

@@ -22,7 +22,7 @@ import { CORDONED_BY_TALOS } from './drain.ts';
 import { completeBoot, etcdImageOf, hasImage, HEALTH_PERIOD_MS } from './etcd.ts';
 import { followQuota } from './etcd-quota.ts';
 import { extensionServices } from './extension-services.ts';
-import { followConfig, noteStart, type FollowingPart } from './follow-config.ts';
+import { followConfig, noteStart, type TrackedComponent } from './follow-config.ts';
 import { followPeerAddress, NODE_IP, ownAddresses } from './follow-place.ts';
 import { reconcileInstall } from './install.ts';
 import { followNetwork } from './isolation.ts';
@@ -250,7 +250,7 @@ function reconcileNode(turn: Turn): void {
     startJob(turn, 'cni', turn.latencies.cni);
 }
 
-function isMoved({ addresses }: KubernetesNode, started: FollowingPart | undefined): boolean {
+function isMoved({ addresses }: KubernetesNode, started: TrackedComponent | undefined): boolean {
   const [, ...ips] = (started?.started ?? '').split(' ');
   return ips.some((ip) => !addresses.includes(ip));
 }

@@ -3,9 +3,9 @@
  * Sequence.CanTakeOver). Until its pods are drained a node works as before.
  */
 import { dropsWipedPartitions, hasPreShutdownPhase } from '../versions.ts';
-import { LEAVE_PATIENCE_MS, UNHEALTHY } from '../cluster/etcd.ts';
+import { LEAVE_TIMEOUT_MS, UNHEALTHY } from '../cluster/etcd.ts';
 import { isContainer } from './container.ts';
-import { drainOf } from './drain.ts';
+import { cordonForDrain } from './drain.ts';
 import { dropMember, whyMayNotLeave } from './etcd.ts';
 import { STAGED_KEY, whyUpgradeFails, writeBootEntry } from './install.ts';
 import { powerOff, prepareKexec, restartMachine, withdraw } from './power.ts';
@@ -133,7 +133,7 @@ export function revertUpgrade(turn: Turn): void {
 }
 
 /** machined's API still answers for this long after a sequence has failed. */
-const LAST_ANSWERS_MS = 4_000;
+const API_AFTER_FAILURE_MS = 4_000;
 
 /**
  * machined stops all services and reboots into the previous boot entry; a failed shutdown still powers off. The reason appears only in this
@@ -149,7 +149,7 @@ function failSequence(turn: Turn, reason: string): void {
   if (fallback !== undefined) logLine(turn, `reverting failed upgrade, switching to "${fallback}"`);
   for (const job of SEQUENCE_JOBS) endJob(turn, job);
   stopServices(turn);
-  startJob(turn, 'api-gone', LAST_ANSWERS_MS);
+  startJob(turn, 'api-gone', API_AFTER_FAILURE_MS);
   if (name === 'shutdown') startJob(turn, 'sequence-end', turn.latencies.stop);
   else startJob(turn, 'panic-reboot', turn.latencies.panicReboot);
 }
@@ -179,7 +179,7 @@ function begin(turn: Turn, sequence: Sequence & { readonly name: ActionName }): 
   const shown = name === 'upgrade' && options.upgrade?.stage === true ? 'stageUpgrade' : name;
   emit(turn, { kind: 'sequence', sequence: shown, action: 'start' }, actor);
   setStage(turn, STAGES[name]);
-  const drain = isDraining(name, options) ? drainOf(turn) : undefined;
+  const drain = isDraining(name, options) ? cordonForDrain(turn) : undefined;
   if (drain === undefined) {
     stopNode(turn);
     return;
@@ -193,7 +193,7 @@ function begin(turn: Turn, sequence: Sequence & { readonly name: ActionName }): 
 export function finishDrain(turn: Turn): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined || !isAction(sequence.name)) return;
-  if (drainOf(turn)?.isCordoned !== true && sequence.name !== 'reset') {
+  if (cordonForDrain(turn)?.isCordoned !== true && sequence.name !== 'reset') {
     failSequence(turn, 'context deadline exceeded');
     return;
   }
@@ -214,7 +214,7 @@ function stopNode(turn: Turn): void {
     if (refusal !== undefined) {
       emit(turn, { kind: 'phase', phase: 'leave', action: 'start' }, actor);
       emit(turn, { kind: 'task', task: 'leaveEtcd', action: 'start' }, actor);
-      startJob(turn, 'leave-failed', refusal === UNHEALTHY ? LEAVE_PATIENCE_MS : 0);
+      startJob(turn, 'leave-failed', refusal === UNHEALTHY ? LEAVE_TIMEOUT_MS : 0);
       return;
     }
     dropMember(turn);

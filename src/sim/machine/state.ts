@@ -9,7 +9,7 @@ import type { KubernetesCluster } from '../cluster/kubernetes.ts';
 import type { ConfigFacts } from './config.ts';
 import type { DiskContent } from './disk-content.ts';
 import { foreignContent } from './foreign-disk.ts';
-import type { FollowingParts } from './follow-config.ts';
+import type { TrackedComponents } from './follow-config.ts';
 import type { ImageLoad } from './image-space.ts';
 import type { WrittenFile } from './written-files.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -180,7 +180,7 @@ export interface SequenceOptions {
 }
 
 /** An install or upgrade requested through LifecycleService. */
-export interface InstallerOrder {
+export interface InstallerRequest {
   readonly reference: string;
   /** The target disk's kernel name (installs only). */
   readonly disk?: string;
@@ -242,7 +242,7 @@ export interface Run {
   readonly events: readonly TalosEvent[];
   readonly sequence?: Sequence;
   /** The running LifecycleService installer, which is independent of any sequence. */
-  readonly installer?: InstallerOrder;
+  readonly installer?: InstallerRequest;
   readonly etcd: EtcdPhase;
   readonly etcdDirectory: boolean;
   /** The subnets on which etcd listens for peers, fixed when it started. Empty means all. */
@@ -257,7 +257,7 @@ export interface Run {
   /** The images pulled through ImageService, each with its store. */
   readonly pulled?: readonly string[];
   readonly staticPods: Readonly<Record<string, 'pulling' | 'running' | 'crashing'>>;
-  readonly following: FollowingParts;
+  readonly following: TrackedComponents;
   /** Bootstrap was accepted in this run: the boot sequence need not wait for etcd any more. */
   readonly isBootstrapping: boolean;
   /** Set if the Bootstrap must restore the uploaded database. */

@@ -99,11 +99,11 @@ export function endRun(turn: Turn): void {
 }
 
 export function clusterOf(turn: Turn): ClusterState | undefined {
-  return clusterAround(turn.world, machineOf(turn));
+  return clusterOfMachine(turn.world, machineOf(turn));
 }
 
 /** The cluster whose etcd data the machine holds. A machine without data gets the first cluster that has a running member. */
-export function clusterAround(world: World, machine: Machine): ClusterState | undefined {
+export function clusterOfMachine(world: World, machine: Machine): ClusterState | undefined {
   const key = machine.run?.config?.facts.clusterKey;
   if (key === undefined) return undefined;
   if (world.clusters[`${key}/2`] === undefined) return world.clusters[key];

@@ -8,7 +8,7 @@ import { validateConfig } from '../../talos/validate/validate.ts';
 import { hasNetworkDocuments, installIsOptional, type TalosVersion } from '../versions.ts';
 import { readConfig, type ConfigFacts } from './config.ts';
 import { kubernetesImageErrors } from './kubernetes-image.ts';
-import { findLoadError, loadErrorText, placeDocuments, type PlacedDocument } from './load-error.ts';
+import { findLoadError, loadErrorText, readDocumentsWithLines, type DocumentWithLine } from './load-error.ts';
 import { at, flagAt, textAt, treeAt, type Tree } from './tree.ts';
 
 export type Verdict =
@@ -26,7 +26,7 @@ export type ConfigValidator = (text: string, context: ValidationContext) => Verd
 
 /** Runs Talos' full validation, and prefers a real node's error text if this file knows it. */
 export const validateConfigText: ConfigValidator = (text, context) => {
-  const own = judgeOwn(text, context);
+  const own = validateWithRecordedTexts(text, context);
   if (own.kind === 'unreadable') return own;
   const whole = validateConfig(text, { talos: context.version.text, mode: context.mode });
   const [load] = whole.load;
@@ -39,10 +39,10 @@ export const validateConfigText: ConfigValidator = (text, context) => {
   return { kind: 'invalid', message: joinErrors(whole.errors.map((finding) => finding.message)) };
 };
 
-const judgeOwn: ConfigValidator = (text, context) => {
-  let documents: readonly PlacedDocument[];
+const validateWithRecordedTexts: ConfigValidator = (text, context) => {
+  let documents: readonly DocumentWithLine[];
   try {
-    documents = placeDocuments(text);
+    documents = readDocumentsWithLines(text);
   } catch (reason) {
     return { kind: 'unreadable', message: `decode error: yaml: ${messageOf(reason).split('\n')[0] ?? ''}` };
   }
@@ -135,7 +135,7 @@ function containerErrors(legacy: Tree, { mode }: ValidationContext): readonly st
 }
 
 function lateContainerErrors(
-  documents: readonly PlacedDocument[],
+  documents: readonly DocumentWithLine[],
   legacy: Tree | undefined,
   { mode }: ValidationContext,
 ): readonly string[] {
@@ -145,7 +145,7 @@ function lateContainerErrors(
   return mode === 'container' && !isSet ? ['hostDNS config is required in container mode'] : [];
 }
 
-function hostnameConflict(documents: readonly PlacedDocument[], legacy: Tree | undefined): readonly string[] {
+function hostnameConflict(documents: readonly DocumentWithLine[], legacy: Tree | undefined): readonly string[] {
   const isTwice =
     textAt(legacy, 'machine', 'network', 'hostname') !== undefined &&
     documents.some(({ tree }) => at(tree, 'kind') === 'HostnameConfig');
@@ -153,7 +153,7 @@ function hostnameConflict(documents: readonly PlacedDocument[], legacy: Tree | u
 }
 
 /** Read in Talos 1.15's `config/types/etcd`. Only the wording of the conflict is Talos' own. */
-function etcdDocumentErrors(documents: readonly PlacedDocument[], legacy: Tree | undefined): readonly string[] {
+function etcdDocumentErrors(documents: readonly DocumentWithLine[], legacy: Tree | undefined): readonly string[] {
   const kinds = documents.map(({ tree }) => at(tree, 'kind')).filter(isEtcdKind);
   if (kinds.length === 0) return [];
   if (at(legacy, 'cluster', 'etcd') !== undefined)

@@ -1,10 +1,10 @@
 /** A snapshot of one machine, with all the surrounding state that its API responses depend on. */
 import { memberOf, type EtcdMember } from '../cluster/etcd.ts';
-import { movingAddressesOf, type KubernetesNode } from '../cluster/kubernetes.ts';
+import { floatingAddresses, type KubernetesNode } from '../cluster/kubernetes.ts';
 import type { Latencies } from '../latencies.ts';
 import { networkOf, type EffectiveNetwork } from './network.ts';
 import type { Machine, Run } from './state.ts';
-import { clusterAround, type ClusterState, type World } from './turn.ts';
+import { clusterOfMachine, type ClusterState, type World } from './turn.ts';
 
 export interface MachineView {
   readonly name: string;
@@ -30,10 +30,10 @@ export function viewOf(name: string, moment: Moment): MachineView | undefined {
   const machine = world.machines[name];
   if (machine === undefined) return undefined;
   const { run } = machine;
-  const cluster = clusterAround(world, machine);
+  const cluster = clusterOfMachine(world, machine);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, name);
   const plain = networkOf(machine, run?.config?.facts.network, world.seed);
-  const vips = cluster === undefined ? [] : movingAddressesOf(cluster.kubernetes, name);
+  const vips = cluster === undefined ? [] : floatingAddresses(cluster.kubernetes, name);
   const vipLink = run?.config?.facts.network.vip?.link ?? plain.addresses[0]?.link ?? plain.links[0]?.name ?? 'eth0';
   const network =
     vips.length === 0

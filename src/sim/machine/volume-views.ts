@@ -1,5 +1,5 @@
 /** Volumes as VolumeStatuses show them, both under the volume manager and in maintenance mode, where partitions are only located. */
-import type { VolumeWish } from './config-volumes.ts';
+import type { DesiredVolume } from './config-volumes.ts';
 import { isContainer } from './container.ts';
 import type { Partition } from './disk-content.ts';
 import { presentDisks } from './disk-selector.ts';
@@ -49,7 +49,7 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
   const { run } = machine;
   const own = (run?.config?.facts.volumes ?? []).flatMap((wish): readonly VolumeView[] => {
     const state = stateOf(machine, wish);
-    const place = placeOf(machine, state);
+    const place = partitionAndSize(machine, state);
     return [
       {
         id: wish.id,
@@ -67,14 +67,14 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
 }
 
 /** The state from the last reconciliation, or `waiting` if the partition has since been removed. */
-function stateOf(machine: Machine, { id, label }: VolumeWish): VolumeState {
+function stateOf(machine: Machine, { id, label }: DesiredVolume): VolumeState {
   const state = machine.run?.volumes[id] ?? { phase: 'waiting' };
   if (state.disk === undefined || state.index === undefined || label === 'existing-volume') return state;
   const partition = contentOf(machine, state.disk).partitions.find(({ index }) => index === state.index);
   return partition?.label === id ? state : { phase: 'waiting' };
 }
 
-function placeOf(machine: Machine, { disk, index }: VolumeState): Pick<VolumeView, 'partition' | 'size'> {
+function partitionAndSize(machine: Machine, { disk, index }: VolumeState): Pick<VolumeView, 'partition' | 'size'> {
   if (disk === undefined) return {};
   const partition = contentOf(machine, disk).partitions.find((candidate) => candidate.index === index);
   const size = partition?.size ?? presentDisks(machine).find(({ name }) => name === disk)?.sizeBytes;

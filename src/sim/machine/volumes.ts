@@ -5,7 +5,7 @@
  */
 import type { DiskDefinition } from '../definition.ts';
 import { seededUuid, type Seed } from '../seeded.ts';
-import type { VolumeWish } from './config-volumes.ts';
+import type { DesiredVolume } from './config-volumes.ts';
 import { resolveMaxSize } from './config-volumes.ts';
 import {
   allocate,
@@ -32,13 +32,13 @@ export function contentOf({ contents }: DiskContents, disk: string): DiskContent
   return contents[disk] ?? BLANK;
 }
 
-export interface Found {
+export interface FoundPartition {
   readonly disk: DiskDefinition;
   readonly partition: Partition;
 }
 
 /** Finds a partition by GPT label, searching the disks in kernel order. */
-export function findPartition(machine: Machine, label: string): Found | undefined {
+export function findPartition(machine: Machine, label: string): FoundPartition | undefined {
   for (const disk of presentDisks(machine)) {
     const partition = contentOf(machine, disk.name).partitions.find((candidate) => candidate.label === label);
     if (partition !== undefined) return { disk, partition };
@@ -80,7 +80,7 @@ export function managesVolumes({ run, installation, definition }: Machine): bool
   return run?.config?.facts.isComplete === true && installation !== undefined && definition.platform !== 'container';
 }
 
-interface Settling {
+interface VolumePass {
   readonly machine: Machine;
   readonly seed: Seed;
   contents: Readonly<Record<string, DiskContent>>;
@@ -96,7 +96,7 @@ function settle(
   readonly contents: Readonly<Record<string, DiskContent>>;
   readonly volumes: Readonly<Record<string, VolumeState>>;
 } {
-  const settling: Settling = { machine, seed, contents: machine.contents, openWave: 0 };
+  const settling: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
   const volumes: Record<string, VolumeState> = {};
   for (const wish of run.config?.facts.volumes ?? []) {
     const state = settleOne(settling, wish, run.volumes[wish.id]);
@@ -107,7 +107,7 @@ function settle(
   return { contents: settling.contents, volumes };
 }
 
-function settleOne(settling: Settling, wish: VolumeWish, before: VolumeState | undefined): VolumeState {
+function settleOne(settling: VolumePass, wish: DesiredVolume, before: VolumeState | undefined): VolumeState {
   if (wish.type === 'directory') return { phase: 'ready' };
   const found = locate(settling, wish);
   // A volume that is ready does not change until the next boot, even if its document does.
@@ -119,7 +119,7 @@ function settleOne(settling: Settling, wish: VolumeWish, before: VolumeState | u
   return provision(settling, wish);
 }
 
-function locate({ machine, contents }: Settling, wish: VolumeWish): Found | undefined {
+function locate({ machine, contents }: VolumePass, wish: DesiredVolume): FoundPartition | undefined {
   if (wish.label !== 'existing-volume') return findPartition({ ...machine, contents }, wish.id);
   for (const disk of presentDisks(machine)) {
     const partition = contentOf({ contents }, disk.name).partitions.find((candidate) =>
@@ -131,7 +131,7 @@ function locate({ machine, contents }: Settling, wish: VolumeWish): Found | unde
 }
 
 /** Grows a partition into the free space directly after it, if that exceeds a mebibyte. */
-function grown(settling: Settling, wish: VolumeWish, { disk, partition }: Found): Found {
+function grown(settling: VolumePass, wish: DesiredVolume, { disk, partition }: FoundPartition): FoundPartition {
   if (!wish.grow || wish.type !== 'partition') return { disk, partition };
   const content = contentOf(settling, disk.name);
   const most = wish.maxSize?.kind === 'bytes' ? wish.maxSize.bytes : Infinity;
@@ -143,7 +143,7 @@ function grown(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
   return { disk, partition: larger };
 }
 
-function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found): VolumeState {
+function ready(settling: VolumePass, wish: DesiredVolume, { disk, partition }: FoundPartition): VolumeState {
   const place = { disk: disk.name, index: partition.index };
   // Talos opens STATE before it has read the config, which is stored there.
   if (wish.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
@@ -168,11 +168,11 @@ function ready(settling: Settling, wish: VolumeWish, { disk, partition }: Found)
 const LOCKED =
   'error opening encrypted volume: no handlers available to get encryption keys from: 1 error occurred:\n\t* encryption key rejected\n\n';
 
-function keysOf({ keys }: VolumeWish): Pick<Partition, 'keys'> {
+function keysOf({ keys }: DesiredVolume): Pick<Partition, 'keys'> {
   return keys === undefined ? {} : { keys };
 }
 
-function mismatch(wish: VolumeWish, content: string): string {
+function mismatch(wish: DesiredVolume, content: string): string {
   if (wish.isEncrypted) return `block dev type mismatch: ${content} != luks`;
   if (content === 'luks') return 'volume is encrypted, but no encryption config provided';
   return `filesystem type mismatch: ${content} != ${wish.filesystem}`;
@@ -181,7 +181,7 @@ function mismatch(wish: VolumeWish, content: string): string {
 /** 67 sectors for GPT and MBR on a disk that has no table yet. */
 const EMPTY_DISK_OVERHEAD = 67 * 512;
 
-function provision(settling: Settling, wish: VolumeWish): VolumeState {
+function provision(settling: VolumePass, wish: DesiredVolume): VolumeState {
   const { machine } = settling;
   const system = machine.installation?.disk;
   const matching = presentDisks(machine).filter(
@@ -203,14 +203,14 @@ function provision(settling: Settling, wish: VolumeWish): VolumeState {
     const overhead = content.format === '' ? EMPTY_DISK_OVERHEAD : 0;
     if (!isUsable) wrong += 1;
     else if (available < wish.minBytes + overhead) full += 1;
-    else return makeOn(settling, wish, disk);
+    else return createVolumeOn(settling, wish, disk);
   }
   return failed(
     `no disks matched for volume (${matching.length} matched selector): ${full} have not enough space, ${wrong} have wrong format, 0 have other issues`,
   );
 }
 
-function makeOn(settling: Settling, wish: VolumeWish, disk: DiskDefinition): VolumeState {
+function createVolumeOn(settling: VolumePass, wish: DesiredVolume, disk: DiskDefinition): VolumeState {
   const content = contentOf(settling, disk.name);
   const fresh = wish.isEncrypted ? 'luks' : wish.filesystem === 'none' ? '' : wish.filesystem;
   if (wish.type === 'disk') {
@@ -236,7 +236,7 @@ function makeOn(settling: Settling, wish: VolumeWish, disk: DiskDefinition): Vol
   return { phase: 'ready', disk: disk.name, index: partition.index };
 }
 
-function keep(settling: Settling, disk: DiskDefinition, content: DiskContent): void {
+function keep(settling: VolumePass, disk: DiskDefinition, content: DiskContent): void {
   settling.contents = { ...settling.contents, [disk.name]: content };
 }
 

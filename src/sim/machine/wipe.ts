@@ -2,7 +2,7 @@
 import { BLANK, replacePartition, withoutPartition } from './disk-content.ts';
 import type { Installation } from './state.ts';
 import { machineOf, updateMachine, type Turn } from './turn.ts';
-import { contentOf, findPartition, type Found } from './volumes.ts';
+import { contentOf, findPartition, type FoundPartition } from './volumes.ts';
 
 /** Wipes the system disk and META, leaving the disk unbootable. */
 export function wipeSystemDisk(turn: Turn): void {
@@ -40,7 +40,7 @@ export function wipePartitions(turn: Turn, labels: readonly string[], isDropped:
   }
 }
 
-export function wipePartition(turn: Turn, { disk, partition }: Found, isDropped: boolean): void {
+export function wipePartition(turn: Turn, { disk, partition }: FoundPartition, isDropped: boolean): void {
   const { contents, installation } = machineOf(turn);
   const content = contentOf({ contents }, disk.name);
   const left = isDropped

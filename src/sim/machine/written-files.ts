@@ -13,19 +13,19 @@ export interface WrittenFile {
 }
 
 export function writeFileOn(machine: Machine, path: string): readonly WrittenFile[] {
-  const partition = carrierOf(machine, path);
+  const partition = backingPartition(machine, path);
   const others = machine.writtenFiles.filter((file) => file.path !== path);
   return partition === undefined ? others : [...others, { path, partition }];
 }
 
 export function visibleFiles(machine: Machine): readonly string[] {
   return machine.writtenFiles
-    .filter(({ path, partition }) => carrierOf(machine, path) === partition)
+    .filter(({ path, partition }) => backingPartition(machine, path) === partition)
     .map(({ path }) => path);
 }
 
 /** The UUID of the partition mounted closest above the path. Only /var is writable. */
-function carrierOf(machine: Machine, path: string): string | undefined {
+function backingPartition(machine: Machine, path: string): string | undefined {
   const [nearest] = volumeViews(machine)
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))
     .toSorted((left, right) => (right.target ?? '').length - (left.target ?? '').length);

@@ -4,9 +4,9 @@ import type { NodeSpec } from '../../spec/model.ts';
 import type { Device } from '../../spec/power.ts';
 import type { Simulation } from '../simulation.ts';
 import { Board, type DeviceReply, type DeviceRequest, type HttpDevice, type ProgramReply } from './board.ts';
-import { createAmtDevice, createPikvmDevice, runIpmitool, runOwnCommand, type IpmiHabit } from './other-devices.ts';
+import { createAmtDevice, createPikvmDevice, runIpmitool, runOwnCommand, type IpmiQuirk } from './other-devices.ts';
 import { createShellyPlug, createTasmotaPlug, type Socket } from './plugs.ts';
-import { createRedfishBmc, type RedfishHabit } from './redfish.ts';
+import { createRedfishBmc, type RedfishQuirk } from './redfish.ts';
 
 export type DeviceCall =
   | ({ readonly kind: 'http'; readonly host: string; readonly port: number } & DeviceRequest)
@@ -19,8 +19,8 @@ export type PowerDevices = (call: DeviceCall) => Promise<DeviceReply | ProgramRe
 export interface DeviceOptions {
   /** True if a boot server answers network boots. */
   readonly hasBootServer?: boolean;
-  readonly redfish?: readonly RedfishHabit[];
-  readonly ipmi?: readonly IpmiHabit[];
+  readonly redfish?: readonly RedfishQuirk[];
+  readonly ipmi?: readonly IpmiQuirk[];
   readonly shellyGeneration?: 1 | 2;
 }
 

@@ -71,14 +71,14 @@ const BOOT_DEVICES: Readonly<Record<string, readonly [string, string]>> = {
  * BMC quirks. `invalid-role`: an unsupported cipher suite gives "invalid role". `operator`: the user is not an administrator. `supermicro`:
  * the UEFI disk has a different selector. `no-sessions`: no session is free.
  */
-export type IpmiHabit = 'invalid-role' | 'operator' | 'supermicro' | 'no-sessions';
+export type IpmiQuirk = 'invalid-role' | 'operator' | 'supermicro' | 'no-sessions';
 
 /** Simulates ipmitool against a BMC that supports only cipher suite 3. `board` is undefined if no BMC has that address. */
 export function runIpmitool(
   board: Board | undefined,
   args: readonly string[],
   password: string | undefined,
-  habits: readonly IpmiHabit[] = [],
+  habits: readonly IpmiQuirk[] = [],
 ): ProgramReply {
   const fails = (why: string): ProgramReply => ({ code: 1, stdout: '', stderr: `${why}\n${NO_SESSION}` });
   if (board?.hasMains !== true) return fails('Get Auth Capabilities error');

@@ -9,7 +9,7 @@ import { withBasic } from './logins.ts';
  * for a minute after power-on. `xcc`: media is inserted by PATCH. `blades`: has two systems. `deaf`: accepts every command and does nothing.
  * `dell`: the serial number is in `SKU`, and there is no `Usb` target.
  */
-export type RedfishHabit = 'weak-etag' | 'tasks' | 'ami' | 'supermicro' | 'ilo' | 'xcc' | 'blades' | 'deaf' | 'dell';
+export type RedfishQuirk = 'weak-etag' | 'tasks' | 'ami' | 'supermicro' | 'ilo' | 'xcc' | 'blades' | 'deaf' | 'dell';
 
 const SYSTEM = '/redfish/v1/Systems/1';
 const DRIVE = '/redfish/v1/Managers/1/VirtualMedia/2';
@@ -30,18 +30,18 @@ function refusal(status: number, id: string, text = id): DeviceReply {
   );
 }
 
-export function createRedfishBmc(board: Board, habits: readonly RedfishHabit[] = []): HttpDevice {
+export function createRedfishBmc(board: Board, habits: readonly RedfishQuirk[] = []): HttpDevice {
   const bmc = new RedfishBmc(board, new Set(habits));
   return withBasic((request) => bmc.answer(request));
 }
 
 class RedfishBmc {
   readonly #board: Board;
-  readonly #habits: ReadonlySet<RedfishHabit>;
+  readonly #habits: ReadonlySet<RedfishQuirk>;
   readonly #targets: Readonly<Record<string, string>>;
   #startedAt = -Infinity;
 
-  constructor(board: Board, habits: ReadonlySet<RedfishHabit>) {
+  constructor(board: Board, habits: ReadonlySet<RedfishQuirk>) {
     this.#board = board;
     this.#habits = habits;
     const cd = habits.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };

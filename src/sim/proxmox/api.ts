@@ -38,7 +38,7 @@ export function routeOf({ method, path, form = '', authorization }: ApiRequest):
 } {
   const [place = '', query = ''] = path.split('?');
   for (const route of ROUTES) {
-    const found = route.method === method ? partsOf(route.path, place) : undefined;
+    const found = route.method === method ? matchRoute(route.path, place) : undefined;
     if (found === undefined) continue;
     const parameters = {
       ...Object.fromEntries(new URLSearchParams(form)),
@@ -47,13 +47,14 @@ export function routeOf({ method, path, form = '', authorization }: ApiRequest):
     };
     return {
       name: route.name,
-      answer: (state) => whyNobody(authorization) ?? whyNoNode(state, parameters) ?? route.answer(state, parameters),
+      answer: (state) =>
+        authenticationError(authorization) ?? whyNoNode(state, parameters) ?? route.answer(state, parameters),
     };
   }
   return { name: 'unknown', answer: () => refusal(501, `Method '${method} ${place}' not implemented`) };
 }
 
-function partsOf(pattern: string, path: string): Parameters | undefined {
+function matchRoute(pattern: string, path: string): Parameters | undefined {
   const wanted = pattern.split('/');
   const given = path.split('/');
   if (wanted.length !== given.length) return undefined;
@@ -67,7 +68,7 @@ function partsOf(pattern: string, path: string): Parameters | undefined {
 }
 
 /** Any token of the right form is accepted: its owner does not matter here. */
-function whyNobody(authorization: string | undefined): ApiReply | undefined {
+function authenticationError(authorization: string | undefined): ApiReply | undefined {
   if (authorization === undefined) return refusal(401, 'No ticket');
   return /^PVEAPIToken=[^\s!=]+@[^\s!=]+![\w.-]+=[0-9a-f-]{36}$/.test(authorization)
     ? undefined

@@ -16,15 +16,15 @@ export interface SimulatedClusterOptions extends MachinesOptions {
   readonly pull?: (reference: string) => PulledImage;
 }
 
-export interface TwinParts {
+export interface SimulatedInfrastructure {
   /** The machines that exist and are powered on from the start. */
   readonly machines: readonly MachineDefinition[];
   readonly proxmox: readonly ProxmoxDefinition[];
 }
 
-export function twinOf(cluster: Cluster, options: SimulatedClusterOptions): TwinParts {
+export function simulatedInfrastructure(cluster: Cluster, options: SimulatedClusterOptions): SimulatedInfrastructure {
   const definitions = machinesFor(cluster, options);
-  const made = cluster.nodes.flatMap((node): readonly Made[] => {
+  const made = cluster.nodes.flatMap((node): readonly ManagedVm[] => {
     const api = node.proxmox?.api;
     return node.proxmox === undefined || api === undefined ? [] : [{ node, vm: node.proxmox, api }];
   });
@@ -42,7 +42,7 @@ export function twinOf(cluster: Cluster, options: SimulatedClusterOptions): Twin
   };
 }
 
-interface Made {
+interface ManagedVm {
   readonly node: NodeSpec;
   readonly vm: VirtualMachine;
   readonly api: ProxmoxApi;
@@ -55,7 +55,7 @@ interface Surroundings {
 
 function proxmoxAt(
   { host, port }: ProxmoxApi,
-  made: readonly Made[],
+  made: readonly ManagedVm[],
   { definitions, options }: Surroundings,
 ): ProxmoxDefinition {
   const isos = new Map(made.map(({ node }) => [options.isoOf(node), isoFor(node, options)]));

@@ -1,7 +1,7 @@
 /** Builds the simulated machine for a Proxmox VM. It has only the hardware that the VM's config specifies. */
 import type { DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from '../definition.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
-import { sizeOf, wordOf } from './vm-config.ts';
+import { sizeOf, propertyValue } from './vm-config.ts';
 
 const MIB = 2 ** 20;
 
@@ -16,7 +16,7 @@ export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf'
 
 /** A disk keeps the name that it has; a new one gets the first free name. */
 export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const disks = keysLike(config, DISK).map((key) => ({ key, volume: wordOf(config[key]) ?? '' }));
+  const disks = keysLike(config, DISK).map((key) => ({ key, volume: propertyValue(config[key]) ?? '' }));
   const names = new Map([...before].filter(([volume]) => disks.some((disk) => disk.volume === volume)));
   for (const { key, volume } of disks) {
     const all = Array.from(
@@ -38,7 +38,7 @@ export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition
   const links = linksOf(config, platform === 'nocloud' || image?.kernelArgs?.includes('net.ifnames=0') === true, parts);
   return {
     name: config['name'] ?? '',
-    uuid: wordOf(config['smbios1'], 'uuid') ?? '',
+    uuid: propertyValue(config['smbios1'], 'uuid') ?? '',
     serial: '',
     manufacturer: 'QEMU',
     productName: config['machine'] === 'q35' ? 'Standard PC (Q35 + ICH9, 2009)' : 'Standard PC (i440FX + PIIX, 1996)',
@@ -56,14 +56,14 @@ export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition
       .slice(0, 1)
       .map((link, index) => addressOf(config, platform, index) ?? { ...leaseOf(link.mac), link: link.name }),
     hasGuestAgent: /^(enabled=)?1/.test(config['agent'] ?? ''),
-    hasNestedVirtualization: wordOf(config['cpu']) === 'host',
+    hasNestedVirtualization: propertyValue(config['cpu']) === 'host',
   };
 }
 
 /** Talos needs an x86-64-v2 CPU, and an unsigned image cannot boot under Secure Boot with Microsoft's keys. */
 function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
-  const hasOldProcessor = /^(kvm64|qemu64|kvm32|qemu32)$/.test(wordOf(config['cpu']) ?? 'kvm64');
-  const hasForeignKeys = config['bios'] === 'ovmf' && wordOf(config['efidisk0'], 'pre-enrolled-keys') === '1';
+  const hasOldProcessor = /^(kvm64|qemu64|kvm32|qemu32)$/.test(propertyValue(config['cpu']) ?? 'kvm64');
+  const hasForeignKeys = config['bios'] === 'ovmf' && propertyValue(config['efidisk0'], 'pre-enrolled-keys') === '1';
   return iso?.boots !== undefined && !hasOldProcessor && !hasForeignKeys;
 }
 
@@ -71,10 +71,12 @@ function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
 function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmParts): readonly LinkDefinition[] {
   return keysLike(config, /^net\d+$/).map((key, index) => ({
     name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,
-    mac: (wordOf(config[key], 'virtio') ?? '').toLowerCase(),
+    mac: (propertyValue(config[key], 'virtio') ?? '').toLowerCase(),
     driver: 'virtio_net',
-    ...(Number(wordOf(config[key], 'mtu')) > 1 && { mtu: Number(wordOf(config[key], 'mtu')) }),
-    ...(isConnected?.(wordOf(config[key], 'bridge') ?? '', wordOf(config[key], 'tag')) === false && { carrier: false }),
+    ...(Number(propertyValue(config[key], 'mtu')) > 1 && { mtu: Number(propertyValue(config[key], 'mtu')) }),
+    ...(isConnected?.(propertyValue(config[key], 'bridge') ?? '', propertyValue(config[key], 'tag')) === false && {
+      carrier: false,
+    }),
     busPath: `0000:06:${(0x12 + index).toString(16)}.0`,
   }));
 }
@@ -87,12 +89,12 @@ function disksOf(config: VmConfig, { names, version }: VmParts): readonly DiskDe
     const index = key.replace(/\D+/, '');
     return [
       {
-        name: names.get(wordOf(config[key]) ?? '') ?? '',
+        name: names.get(propertyValue(config[key]) ?? '') ?? '',
         transport: isVirtio || key.startsWith('virtio') ? 'virtio' : 'sas',
         sizeBytes,
         model: 'QEMU HARDDISK',
         busPath: `/pci0000:00/0000:00:05.0/${isVirtio ? 'virtio2/' : ''}host2/target2:0:0/2:0:0:${index}`,
-        rotational: wordOf(config[key], 'ssd') !== '1',
+        rotational: propertyValue(config[key], 'ssd') !== '1',
         ...identityOf(key, config[key], version),
       },
     ];
@@ -101,7 +103,7 @@ function disksOf(config: VmConfig, { names, version }: VmParts): readonly DiskDe
 
 /** udev names a SCSI disk by its WWN, or else by its device id. That id is the slot from VE 9 on, and before that the serial number, if any. */
 function identityOf(key: string, drive: string | undefined, version = '9'): Partial<DiskDefinition> {
-  const [serial, wwn] = [wordOf(drive, 'serial'), wordOf(drive, 'wwn')?.slice(2)];
+  const [serial, wwn] = [propertyValue(drive, 'serial'), propertyValue(drive, 'wwn')?.slice(2)];
   if (!key.startsWith('scsi')) return serial === undefined ? {} : { serial };
   if (wwn !== undefined) return { wwid: `naa.${wwn}`, links: [`/dev/disk/by-id/scsi-3${wwn}`] };
   const id = Number.parseInt(version, 10) < 9 && serial !== undefined ? serial : `drive-${key}`;
@@ -111,9 +113,9 @@ function identityOf(key: string, drive: string | undefined, version = '9'): Part
 /** The address from the cloud-init drive, which only the nocloud image reads (Talos' nocloud.go; Proxmox' Cloudinit.pm). */
 function addressOf(config: VmConfig, platform: string, index: number): InitialAddress | undefined {
   const hasDrive = Object.values(config).some((value) => value.includes('-cloudinit,'));
-  const [ip, prefix] = (wordOf(config[`ipconfig${index}`], 'ip') ?? '').split('/');
+  const [ip, prefix] = (propertyValue(config[`ipconfig${index}`], 'ip') ?? '').split('/');
   if (platform !== 'nocloud' || !hasDrive || ip === undefined || prefix === undefined) return undefined;
-  const gateway = wordOf(config[`ipconfig${index}`], 'gw');
+  const gateway = propertyValue(config[`ipconfig${index}`], 'gw');
   return {
     kind: 'static',
     isOfPlatform: true,

@@ -18,7 +18,7 @@ export function refit(turn: Turn, defined: MachineDefinition, lost: readonly str
   const addresses = power ? before.addresses : definition.addresses;
   const isSame = JSON.stringify(addresses) === JSON.stringify(before.addresses);
   updateMachine(turn, { definition: { ...definition, addresses }, ...(!isSame && { leases: addresses }) });
-  if (definition.media !== undefined) knowImage(turn, definition.media);
+  if (definition.media !== undefined) registerImage(turn, definition.media);
 }
 
 /** A disk image is an installed Talos without a config. EPHEMERAL is created once a config arrives. */
@@ -36,10 +36,10 @@ export function copyImage(turn: Turn, definedName: string, image: BootImage): vo
     meta: metaOfMedium(image.meta),
     installation: { disk: name, current: image, images: [] },
   });
-  knowImage(turn, image);
+  registerImage(turn, image);
 }
 
-function knowImage(turn: Turn, { schematic, extensions = [], kernelArgs = [] }: BootImage): void {
+function registerImage(turn: Turn, { schematic, extensions = [], kernelArgs = [] }: BootImage): void {
   if (schematic === undefined || schematic in turn.world.images) return;
   turn.world = { ...turn.world, images: { ...turn.world.images, [schematic]: { extensions, kernelArgs } } };
 }

@@ -4,7 +4,7 @@ import type { Simulation } from '../simulation.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
 import { diskNames, machineOfVm } from './machine-of-vm.ts';
 import { copyImage, refit } from './refit.ts';
-import { DRIVE, isHotPlugged, ownVolumes, storedOptions, whyNotPlugged, wordOf } from './vm-config.ts';
+import { DRIVE, isHotPlugged, ownVolumes, storedOptions, whyNotPlugged, propertyValue } from './vm-config.ts';
 
 /** Task durations. All are estimates, not measurements. */
 const DEFAULT_TAKES_MS = {
@@ -186,9 +186,9 @@ export class ProxmoxState {
   #allocate(vmid: number, form: VmConfig): VmConfig {
     const stored = storedOptions(vmid, form, this.volumes());
     for (const [key, value] of Object.entries(stored).filter(([name]) => DRIVE.test(name))) {
-      const image = this.images.get(wordOf(form[key], 'import-from') ?? '');
-      if (image !== undefined) this.#imports.set(wordOf(value) ?? '', image);
-      else if (value !== form[key]) this.#imports.delete(wordOf(value) ?? '');
+      const image = this.images.get(propertyValue(form[key], 'import-from') ?? '');
+      if (image !== undefined) this.#imports.set(propertyValue(value) ?? '', image);
+      else if (value !== form[key]) this.#imports.delete(propertyValue(value) ?? '');
     }
     return stored;
   }
@@ -203,7 +203,7 @@ export class ProxmoxState {
       if (value === null) delete config[key];
       else config[key] = value;
       const [volume] = ownVolumes(vm.vmid, { [key]: old ?? null });
-      if (volume === undefined || key.startsWith('unused') || volume === wordOf(value ?? '')) continue;
+      if (volume === undefined || key.startsWith('unused') || volume === propertyValue(value ?? '')) continue;
       let index = 0;
       while (`unused${index}` in config) index += 1;
       config[`unused${index}`] = volume;
@@ -216,7 +216,7 @@ export class ProxmoxState {
     this.#applyPending(vm);
     const { mappings = [], memoryBytes = Infinity } = this.definition;
     const used = Object.entries(vm.config).flatMap(([key, value]) =>
-      key.startsWith('hostpci') ? (wordOf(value, 'mapping') ?? []) : [],
+      key.startsWith('hostpci') ? (propertyValue(value, 'mapping') ?? []) : [],
     );
     const absent = used.find((name) => !mappings.some(({ id, nodes }) => id === name && nodes.includes(vm.node)));
     if (absent !== undefined) return `PCI device mapping not found for '${absent}'`;
@@ -237,7 +237,7 @@ export class ProxmoxState {
     const [copy] = [...names].flatMap(([volume, name]) => (this.#imports.has(volume) ? { volume, name } : []));
     const imported = this.#imports.get(copy?.volume ?? '');
     const drives = Object.values(vm.config).filter((value) => value.includes('media=cdrom'));
-    const [iso] = drives.flatMap((drive) => this.images.get(wordOf(drive) ?? '') ?? []);
+    const [iso] = drives.flatMap((drive) => this.images.get(propertyValue(drive) ?? '') ?? []);
     const definition = { ...machineOfVm(vm.config, { ...this.definition, iso, imported, names }), name: vm.name };
     if (!isThere) this.#simulation.add(definition);
     const gone = [...before].flatMap(([volume, name]) => (names.has(volume) ? [] : name));

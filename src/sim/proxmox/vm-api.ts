@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { data, missing, refusal, type ApiReply, type Parameters } from './replies.ts';
 import type { ProxmoxState, Vm } from './state.ts';
-import { DRIVE, ownVolumes, sizeOf, unknownOptions, wordOf } from './vm-config.ts';
+import { DRIVE, ownVolumes, sizeOf, unknownOptions, propertyValue } from './vm-config.ts';
 
 export interface Route {
   /** The name of the call in fault scripts and counts. */
@@ -118,7 +118,7 @@ function replicate(state: ProxmoxState, { id = '' }: Parameters): ApiReply {
 function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiReply {
   const vmid = Number(form['vmid']);
   const there = state.vm(vmid);
-  const barred = whyNotOptions(state, form);
+  const barred = invalidOptionsError(state, form);
   if (barred !== undefined) return barred;
   if (there !== undefined)
     return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${there.node}'`);
@@ -130,12 +130,12 @@ function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
   const drive = deleted.find((key) => DRIVE.test(key));
   if (drive !== undefined && vm.config['protection'] === '1')
     return refusal(500, `can't remove drive '${drive}' - protection mode enabled`);
-  const freed = deleted.filter((key) => key.startsWith('unused')).map((key) => wordOf(vm.config[key]));
+  const freed = deleted.filter((key) => key.startsWith('unused')).map((key) => propertyValue(vm.config[key]));
   const inUse = Object.values(vm.snapshots ?? {})
     .flatMap((saved) => ownVolumes(vm.vmid, saved))
     .find((volume) => freed.includes(volume));
   if (inUse !== undefined) return refusal(500, `unable to delete '${inUse}' - volume is still in use (snapshot?)`);
-  return whyNotOptions(state, form) ?? data(state.update(vm, form, { deleted, reverted }));
+  return invalidOptionsError(state, form) ?? data(state.update(vm, form, { deleted, reverted }));
 }
 
 function resize(state: ProxmoxState, vm: Vm, { disk = '', size = '' }: Parameters): ApiReply {
@@ -156,13 +156,13 @@ function destroy(state: ProxmoxState, vm: Vm, { purge }: Parameters): ApiReply {
   return state.isRunning(vm) ? refusal(500, `VM ${vm.vmid} is running - destroy failed`) : data(state.destroy(vm));
 }
 
-function whyNotOptions(state: ProxmoxState, form: Parameters): ApiReply | undefined {
+function invalidOptionsError(state: ProxmoxState, form: Parameters): ApiReply | undefined {
   const unknown = unknownOptions(form);
   const fault = 'property is not defined in schema and the schema does not allow additional properties';
   if (unknown.length > 0)
     return refusal(400, 'Parameter verification failed.', Object.fromEntries(unknown.map((key) => [key, fault])));
   const raw = Object.keys(form).find(
-    (key) => /^(hostpci|usb)\d/.test(key) && wordOf(form[key], 'mapping') === undefined,
+    (key) => /^(hostpci|usb)\d/.test(key) && propertyValue(form[key], 'mapping') === undefined,
   );
   if (raw !== undefined) return refusal(500, `only root can set '${raw}' config for non-mapped devices`);
   if (form['startup'] !== undefined && state.definition.lacks?.includes('Sys.Modify') === true)
@@ -171,7 +171,7 @@ function whyNotOptions(state: ProxmoxState, form: Parameters): ApiReply | undefi
 }
 
 function whyNotOnNetwork({ definition }: ProxmoxState, { net0 }: Parameters): ApiReply | undefined {
-  const [bridge, tag] = [wordOf(net0, 'bridge'), wordOf(net0, 'tag')];
+  const [bridge, tag] = [propertyValue(net0, 'bridge'), propertyValue(net0, 'tag')];
   if (bridge === undefined || definition.lacks?.includes('SDN.Use') !== true) return undefined;
   const path = `/sdn/zones/localnetwork/${bridge}${tag === undefined ? '' : `/${tag}`}`;
   return refusal(403, `Permission check failed (${path}, SDN.Use)`);
@@ -180,7 +180,7 @@ function whyNotOnNetwork({ definition }: ProxmoxState, { net0 }: Parameters): Ap
 function whyNoImage(state: ProxmoxState, form: Parameters): ApiReply | undefined {
   const drives = Object.entries(form).flatMap(([key, value]) => (DRIVE.test(key) ? value : []));
   const [volume] = drives.flatMap(
-    (value) => wordOf(value, 'import-from') ?? (value.includes(':iso/') ? (wordOf(value) ?? []) : []),
+    (value) => propertyValue(value, 'import-from') ?? (value.includes(':iso/') ? (propertyValue(value) ?? []) : []),
   );
   if (volume === undefined) return undefined;
   const absent = state.images.has(volume) ? undefined : refusal(500, `volume '${volume}' does not exist`);

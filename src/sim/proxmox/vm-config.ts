@@ -7,10 +7,10 @@ import type { VmConfig } from './definition.ts';
 const OPTIONS =
   /^(name|description|tags|ostype|machine|bios|efidisk0|tpmstate0|cpu|cores|sockets|numa|memory|balloon|scsihw|(scsi|virtio|sata|ide|net|ipconfig|serial|hostpci|usb)\d+|nameserver|searchdomain|boot|smbios1|agent|onboot|protection|vga|rng0|hotplug|startup)$/;
 /** Request parameters that are not VM options. */
-const OF_CALL = ['vmid', 'pool', 'storage', 'start', 'unique', 'bwlimit', 'digest', 'delete', 'revert'];
+const REQUEST_PARAMETERS = ['vmid', 'pool', 'storage', 'start', 'unique', 'bwlimit', 'digest', 'delete', 'revert'];
 
 export function unknownOptions(form: VmConfig): readonly string[] {
-  return Object.keys(form).filter((key) => !OPTIONS.test(key) && !OF_CALL.includes(key));
+  return Object.keys(form).filter((key) => !OPTIONS.test(key) && !REQUEST_PARAMETERS.includes(key));
 }
 
 export const DRIVE = /^(scsi|virtio|sata|ide|efidisk|tpmstate|unused)\d+$/;
@@ -22,7 +22,7 @@ const IMAGE_SIZE = '4300M';
 export function storedOptions(vmid: number, form: VmConfig, taken: readonly string[]): VmConfig {
   const names = [...taken];
   const stored = Object.entries(form).flatMap(([key, value]): readonly (readonly [string, string])[] => {
-    if (OF_CALL.includes(key)) return [];
+    if (REQUEST_PARAMETERS.includes(key)) return [];
     if (key === 'tags') return [[key, [...new Set(value.toLowerCase().split(';'))].toSorted().join(';')]];
     if (/^net\d+$/.test(key) && !/(..:){5}/.test(value))
       return [[key, value.replace(/^(virtio,)?/, `virtio=BC:24:11:00:00:${(vmid % 90) + 10},`)]];
@@ -45,19 +45,20 @@ export function storedOptions(vmid: number, form: VmConfig, taken: readonly stri
 /** The volumes that the VM owns, identified by the VM id in their names. */
 export function ownVolumes(vmid: number, options: Readonly<Record<string, string | null>>): readonly string[] {
   const volumes = Object.entries(options).flatMap(([key, value]) =>
-    DRIVE.test(key) ? (wordOf(value ?? '') ?? []) : [],
+    DRIVE.test(key) ? (propertyValue(value ?? '') ?? []) : [],
   );
   return volumes.filter((volume) => volume.includes(`:vm-${vmid}-`));
 }
 
 export function sizeOf(drive: string | undefined): number | undefined {
-  const [, amount, unit = ''] = /^(\d+)([MGT])$/.exec(wordOf(drive, 'size') ?? '') ?? [];
+  const [, amount, unit = ''] = /^(\d+)([MGT])$/.exec(propertyValue(drive, 'size') ?? '') ?? [];
   return amount === undefined ? undefined : Number(amount) * 1024 ** ' KMGT'.indexOf(unit);
 }
 
 /** Whether a running VM takes the change at once, with the default `hotplug`. `to` is null for a deletion. */
 export function isHotPlugged(key: string, from: string | undefined, to: string | null): boolean {
-  if (/^(scsi|virtio)\d+$/.test(key)) return from === undefined || to === null || wordOf(from) !== wordOf(to);
+  if (/^(scsi|virtio)\d+$/.test(key))
+    return from === undefined || to === null || propertyValue(from) !== propertyValue(to);
   if (/^(ide|sata)\d+$/.test(key))
     return from?.includes('media=cdrom') === true && to?.includes('media=cdrom') === true;
   return /^(name|description|tags|onboot|startup|protection|nameserver|(net|usb|ipconfig|unused)\d+)$/.test(key);
@@ -70,7 +71,7 @@ export function whyNotPlugged(
 ): string | undefined {
   if (bridges === undefined) return undefined;
   for (const [key, card] of Object.entries(config).filter(([name]) => /^net\d+$/.test(name))) {
-    const [bridge = '', mtu] = [wordOf(card, 'bridge'), wordOf(card, 'mtu')];
+    const [bridge = '', mtu] = [propertyValue(card, 'bridge'), propertyValue(card, 'mtu')];
     const limit = bridges[bridge];
     if (limit === undefined) return `bridge '${bridge}' does not exist`;
     if (Number(mtu) > limit) return `netdev ${key}: MTU '${mtu}' is bigger than the bridge MTU '${limit}'`;
@@ -84,7 +85,7 @@ function volumeFirst(left: string, right: string): number {
 }
 
 /** Reads a property string such as `virtio=02:…,bridge=vmbr0`. Returns the value of `key`, or without `key` the first bare value. */
-export function wordOf(value: string | undefined, key?: string): string | undefined {
+export function propertyValue(value: string | undefined, key?: string): string | undefined {
   const words = (value ?? '').split(',');
   if (key === undefined) return words.find((word) => !word.includes('='));
   return words.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);

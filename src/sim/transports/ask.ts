@@ -3,7 +3,7 @@ import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { rootCertificates } from 'node:tls';
 
-export interface Question {
+export interface TalosHttpRequest {
   readonly url: string;
   /** Sent as a form by POST; absent: GET. */
   readonly form?: URLSearchParams;
@@ -18,7 +18,7 @@ export interface Reply {
   readonly body: string;
 }
 
-export function ask({ url, form, authorization, trusted, signal }: Question): Promise<Reply> {
+export function ask({ url, form, authorization, trusted, signal }: TalosHttpRequest): Promise<Reply> {
   const options = {
     method: form === undefined ? 'GET' : 'POST',
     agent: false,

@@ -4,17 +4,17 @@
  */
 import { sleep, type Clock } from '../../base/system.ts';
 import { argumentOf } from '../machine/acquire.ts';
-import type { Question, Reply } from './ask.ts';
+import type { TalosHttpRequest, Reply } from './ask.ts';
 import { populateUrl, type UrlVariables } from './config-url.ts';
 import { authorizeDevice } from './device-flow.ts';
 
-export interface ConfigErrand {
+export interface ConfigFetchContext {
   readonly commandLine: readonly string[];
   readonly variables: UrlVariables;
   readonly trusted: readonly string[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  ask(question: Question): Promise<Reply>;
+  ask(question: TalosHttpRequest): Promise<Reply>;
   /** A line on the machine's console. */
   print(line: string): void;
 }
@@ -22,7 +22,7 @@ export interface ConfigErrand {
 const TIMEOUT_MS = 3 * 3_600_000;
 
 /** Returns the response body, which is empty if the server has no config. Rejects on errors that make Talos start over. */
-export async function fetchConfig(errand: ConfigErrand): Promise<string> {
+export async function fetchConfig(errand: ConfigFetchContext): Promise<string> {
   const { commandLine, variables } = errand;
   const address = argumentOf(commandLine, 'talos.config') ?? '';
   const clientId = argumentOf(commandLine, 'talos.config.oauth.client_id');
@@ -33,7 +33,7 @@ export async function fetchConfig(errand: ConfigErrand): Promise<string> {
 }
 
 /** Anything but 200 and 204 is tried again after gaps of 1, 3, 7, 15 … seconds, for three hours. */
-async function download(errand: ConfigErrand, url: string, token: string | undefined): Promise<string> {
+async function download(errand: ConfigFetchContext, url: string, token: string | undefined): Promise<string> {
   const { clock, signal, trusted, ask, print } = errand;
   const end = clock.now() + TIMEOUT_MS;
   for (let tries = 1; ; tries += 1) {

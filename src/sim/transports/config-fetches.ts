@@ -6,7 +6,7 @@ import { textAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import type { Simulation } from '../simulation.ts';
 import { ask } from './ask.ts';
-import { fetchConfig, type ConfigErrand } from './config-client.ts';
+import { fetchConfig, type ConfigFetchContext } from './config-client.ts';
 import type { UrlVariables } from './config-url.ts';
 
 export interface ConfigFetchOptions {
@@ -31,7 +31,7 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
       if (bootId === undefined) continue;
       const controller = new AbortController();
       errands.set(name, { bootId, controller });
-      void untilTaken(simulation, name, {
+      void fetchUntilAccepted(simulation, name, {
         signal: controller.signal,
         async ask(question) {
           const { hostname } = new URL(question.url);
@@ -52,13 +52,13 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
   };
 }
 
-type Errand = Pick<ConfigErrand, 'signal' | 'ask' | 'print'>;
+type FetchHooks = Pick<ConfigFetchContext, 'signal' | 'ask' | 'print'>;
 
 /** A failed controller restarts with a backoff from half a second to a minute (siderolabs' cosi-project/runtime). */
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 60_000;
 
-async function untilTaken(simulation: Simulation, name: string, errand: Errand): Promise<void> {
+async function fetchUntilAccepted(simulation: Simulation, name: string, errand: FetchHooks): Promise<void> {
   const { signal, print } = errand;
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, LONGEST_PAUSE_MS)) {
     const why = await fetchOnce(simulation, name, errand).catch(messageOf);
@@ -69,7 +69,7 @@ async function untilTaken(simulation: Simulation, name: string, errand: Errand):
   }
 }
 
-async function fetchOnce(simulation: Simulation, name: string, errand: Errand): Promise<string | undefined> {
+async function fetchOnce(simulation: Simulation, name: string, errand: FetchHooks): Promise<string | undefined> {
   const view = simulation.view(name);
   const commandLine = simulation.act(name, commandLineOf);
   const text = await fetchConfig({

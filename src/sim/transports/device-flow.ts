@@ -4,12 +4,12 @@
  */
 import { sleep } from '../../base/system.ts';
 import { argumentOf, argumentsOf } from '../machine/acquire.ts';
-import type { ConfigErrand } from './config-client.ts';
+import type { ConfigFetchContext } from './config-client.ts';
 
 const DEFAULT_INTERVAL_S = 5;
 
 /** Returns the token for the config download. Rejects on errors that make Talos start over. */
-export async function authorizeDevice(errand: ConfigErrand, address: string, clientId: string): Promise<string> {
+export async function authorizeDevice(errand: ConfigFetchContext, address: string, clientId: string): Promise<string> {
   const { commandLine, clock, signal, trusted, variables, ask, print } = errand;
   const endpoint = (key: string, path: string): string => {
     const url = new URL(address);

@@ -23,7 +23,7 @@ export function methodsOf(routes: (router: ConnectRouter) => void): ReadonlyMap<
   return methods;
 }
 
-export interface Arrival {
+export interface IncomingCall {
   readonly path: string;
   /** Evaluated lazily, at most once. */
   readonly metadata: () => Headers;
@@ -31,7 +31,10 @@ export interface Arrival {
   readonly signal: AbortSignal;
 }
 
-export function contextOf({ method }: MethodImplSpec, { path, metadata, values, signal }: Arrival): HandlerContext {
+export function contextOf(
+  { method }: MethodImplSpec,
+  { path, metadata, values, signal }: IncomingCall,
+): HandlerContext {
   let requestHeader: Headers | undefined;
   return {
     method,

@@ -50,7 +50,7 @@ export function createGrpcHandler({ routes, maxMessageBytes }: GrpcServerOptions
       reply.end(new ConnectError(why, Code.Unimplemented));
       return;
     }
-    const life = lifeOf(stream, headers);
+    const life = callLifetime(stream, headers);
     const context = contextOf(spec, {
       path,
       metadata: () => metadataOf(headers),
@@ -254,13 +254,13 @@ function drained(stream: ServerHttp2Stream): Promise<void> {
 /** A fixed reason: without one the end of every call would create an exception, with its stack. */
 const ENDED = 'the call has ended';
 
-interface Life {
+interface CallLifetime {
   readonly signal: AbortSignal;
   end(): void;
 }
 
 /** Creates a signal that aborts if the client disconnects or its deadline passes during the call. */
-function lifeOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Life {
+function callLifetime(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): CallLifetime {
   const controller = new AbortController();
   const timeoutMs = timeoutOf(headers['grpc-timeout']);
   const timer =
@@ -297,13 +297,13 @@ function statusOf(reason: unknown, signal: AbortSignal): ConnectError {
   return reason instanceof ConnectError ? reason : new ConnectError('internal error', Code.Internal);
 }
 
-const OF_PROTOCOL: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent']);
+const PROTOCOL_HEADERS: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent']);
 /** Shared empty headers, since nearly all calls have no metadata. */
 let noMetadata: Headers | undefined;
 
 /** Several values of one key are joined as fetch does, which is how Connect's handlers see them. */
 function metadataOf(headers: IncomingHttpHeaders): Headers {
-  const keys = Object.keys(headers).filter((key) => !key.startsWith(':') && !OF_PROTOCOL.has(key));
+  const keys = Object.keys(headers).filter((key) => !key.startsWith(':') && !PROTOCOL_HEADERS.has(key));
   if (keys.length === 0) return (noMetadata ??= new Headers());
   const metadata = new Headers();
   for (const key of keys) for (const item of [headers[key] ?? []].flat()) metadata.append(key, item);

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import type { Transport } from '@connectrpc/connect';
 import { judgeClientCertificate, type Caller } from '../api/caller.ts';
-import { CertificateBook } from '../api/certificate-book.ts';
-import { StoreShelf, StreamCount, type Served } from '../api/call.ts';
+import { CertificateCache } from '../api/certificate-book.ts';
+import { ResourceStores, StreamCount, type Served } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
 import { trustdRoutes } from '../api/trustd.ts';
 import { answerKubernetes } from '../cluster/api-server.ts';
@@ -54,9 +54,9 @@ export interface InProcessNetwork {
 }
 
 export function createInProcessNetwork(simulation: Simulation): InProcessNetwork {
-  const stores = new StoreShelf();
+  const stores = new ResourceStores();
   const streams = new StreamCount();
-  const book = new CertificateBook();
+  const book = new CertificateCache();
   const transports = new Map<string, Transport>();
   const fingerprints = new Map<string, string>();
   const transportFor = (machine: string, caller: Caller): Transport => {
@@ -75,7 +75,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
       if (view === undefined) return networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
       // A silent machine accepts the connection and never finishes the handshake: every call hangs until it is given up.
       if (view.machine.isSilent) return transportFor(view.name, { kind: 'anonymous' });
-      const judged = whyShut(view, host, port) ?? judge({ simulation, book, view, host }, caller);
+      const judged = connectionError(view, host, port) ?? verifyHandshake({ simulation, book, view, host }, caller);
       return judged instanceof Error ? judged : transportFor(view.name, judged);
     },
     fingerprint(host, port) {
@@ -97,7 +97,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
 
 async function send(
   simulation: Simulation,
-  book: CertificateBook,
+  book: CertificateCache,
   { host, port, path, credentials, method = 'GET', body, contentType }: KubernetesRequest,
 ): ReturnType<InProcessNetwork['send']> {
   if (ETCD_PORTS.includes(port)) return askEtcd(machineAt(simulation, host), port, credentials, book);
@@ -133,7 +133,7 @@ function askEtcd(
   view: RunningView | undefined,
   port: number,
   { caPem, certPem }: KubernetesRequest['credentials'],
-  book: CertificateBook,
+  book: CertificateCache,
 ) {
   const ca = view?.run.etcd === 'running' ? view.run.etcdCa : undefined;
   const hasHttpPort = (view?.run.version.minor ?? 0) >= 14;
@@ -149,7 +149,7 @@ function withGet(network: Omit<InProcessNetwork, 'get'>): InProcessNetwork {
   return { ...network, get: network.send };
 }
 
-function whyShut(view: RunningView, host: string, port: number): Error | undefined {
+function connectionError(view: RunningView, host: string, port: number): Error | undefined {
   if (view.run.api.kind === 'down') return networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${port}`);
   if (isOpenAt(view, host, port)) return undefined;
   return Object.assign(networkError('ETIMEDOUT', `connect ETIMEDOUT ${host}:${port}`), { sparesOpen: true });
@@ -157,7 +157,7 @@ function whyShut(view: RunningView, host: string, port: number): Error | undefin
 
 interface Handshake {
   readonly simulation: Simulation;
-  readonly book: CertificateBook;
+  readonly book: CertificateCache;
   readonly view: RunningView;
   readonly host: string;
 }
@@ -172,11 +172,11 @@ function connectTrustd(
     return networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${TRUSTD_PORT}`);
   if (caller.kind === 'maintenance' || !book.holds(caller.caPem, apiTrustOf(view.run).issuer ?? ''))
     return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
-  return whyShut(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
+  return connectionError(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
 }
 
 /** Checks both sides: whether the client trusts the machine, and the machine the client. */
-function judge({ simulation, book, view, host }: Handshake, caller: InProcessCaller): Caller | Error {
+function verifyHandshake({ simulation, book, view, host }: Handshake, caller: InProcessCaller): Caller | Error {
   if (caller.kind === 'maintenance') {
     if (view.run.api.kind === 'maintenance') return { kind: 'anonymous' };
     return networkError('ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'tlsv13 alert certificate required');

@@ -12,9 +12,9 @@ export interface Generation {
   destroy(): void;
 }
 
-const LAST_WORDS_MS = 100;
+const CLOSE_GRACE_MS = 100;
 
-export interface Wish {
+export interface DesiredListener {
   readonly key: string;
   readonly bootId: string;
   /** The addresses that accept new connections. */
@@ -53,7 +53,7 @@ export class Listener {
   }
 
   /** Resolves to whether anything has changed. */
-  async become(wish: Wish): Promise<boolean> {
+  async become(wish: DesiredListener): Promise<boolean> {
     this.#isSilent = wish.isSilent;
     if (!wish.isSilent) for (const socket of this.#mute) socket.destroy();
     if (wish.key === this.#key) return false;
@@ -84,7 +84,7 @@ export class Listener {
     latest?.retire();
     setTimeout(() => {
       for (const generation of leaving) generation.destroy();
-    }, LAST_WORDS_MS).unref();
+    }, CLOSE_GRACE_MS).unref();
   }
 
   async close(): Promise<void> {
@@ -94,7 +94,7 @@ export class Listener {
     await this.#closeServers();
   }
 
-  async #listen(wish: Wish): Promise<void> {
+  async #listen(wish: DesiredListener): Promise<void> {
     const wanted = this.#isReal ? wish.addresses.map((address) => `${address} ${wish.port}`).join() : 'loopback';
     if (wanted === this.#bound && this.#servers.length > 0) return;
     await this.#closeServers();

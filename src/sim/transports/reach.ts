@@ -17,7 +17,7 @@ export function machineAt(simulation: Simulation, host: string): RunningView | u
     .views()
     .filter(isRunningView)
     .find((view) => view.network.addresses.some((address) => address.ip === host && address.isLost !== true));
-  if (found !== undefined && !movesHere(found, host))
+  if (found !== undefined && !isFloatingAddress(found, host))
     answered.set(simulation, (answered.get(simulation) ?? new Set()).add(host));
   return found;
 }
@@ -25,7 +25,7 @@ export function machineAt(simulation: Simulation, host: string): RunningView | u
 const answered = new WeakMap<Simulation, Set<string>>();
 
 /** Whether the address is or was a machine's. Such an address is never treated as a load balancer, even while the machine is off. */
-export function isOfMachine(simulation: Simulation, host: string): boolean {
+export function isMachineAddress(simulation: Simulation, host: string): boolean {
   return machineAt(simulation, host) !== undefined || answered.get(simulation)?.has(host) === true;
 }
 
@@ -42,7 +42,7 @@ export function runsTrustd({ run }: RunningView): boolean {
 export function apiServerAt(simulation: Simulation, host: string, port: number): RunningView | undefined {
   const direct = port === KUBERNETES_PORT ? machineAt(simulation, host) : undefined;
   if (direct !== undefined) return isApiServer(direct) && isOpenAt(direct, host, port) ? direct : undefined;
-  return port === KUBERNETES_PORT && isOfMachine(simulation, host)
+  return port === KUBERNETES_PORT && isMachineAddress(simulation, host)
     ? undefined
     : endpointViews(simulation, host, port)[0];
 }
@@ -63,12 +63,12 @@ function endpointViews(simulation: Simulation, host: string, port: number): read
     )
     .filter((view) => {
       const endpoint = endpointOf(view);
-      return endpoint?.host === host && endpoint.port === port && !movesHere(view, host);
+      return endpoint?.host === host && endpoint.port === port && !isFloatingAddress(view, host);
     });
 }
 
 /** Whether the address floats between the control planes, and so has no external load balancer. */
-export function movesHere({ run }: RunningView, host: string): boolean {
+export function isFloatingAddress({ run }: RunningView, host: string): boolean {
   const facts = run.config?.facts;
   return facts !== undefined && (host === facts.network.vip?.ip || isLeftOut(facts, host));
 }

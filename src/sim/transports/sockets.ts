@@ -3,7 +3,7 @@
  * file names, or on the machine's own addresses inside a network namespace.
  */
 import { wallClock } from '../../base/system.ts';
-import { StoreShelf, StreamCount } from '../api/call.ts';
+import { ResourceStores, StreamCount } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
 import { trustdRoutes } from '../api/trustd.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -15,16 +15,16 @@ import { socketKey, type SocketAddress } from '../../base/world.ts';
 import {
   endpointOf,
   isApiServer,
-  isOfMachine,
+  isMachineAddress,
   KUBERNETES_PORT,
-  movesHere,
+  isFloatingAddress,
   runsTrustd,
   TALOS_PORT,
   talosAuthority,
   TRUSTD_PORT,
 } from './reach.ts';
 import { kubernetesIdentity, maintenanceIdentity, secureIdentity } from './certificates.ts';
-import { Listener, type Wish } from './listener.ts';
+import { Listener, type DesiredListener } from './listener.ts';
 import { OutsideBalancers } from './outside-balancer.ts';
 import { createKubernetesServer } from './kubernetes-server.ts';
 import { createTalosServer } from './talos-server.ts';
@@ -61,7 +61,7 @@ export function openSockets(options: SocketsOptions): SocketDoor {
 
 class SocketTransport {
   readonly #options: SocketsOptions;
-  readonly #stores = new StoreShelf();
+  readonly #stores = new ResourceStores();
   readonly #streams = new StreamCount();
   readonly #listeners = new Map<string, Listener>();
   readonly #balancers = new OutsideBalancers((endpoint) => this.#outside().get(endpoint) ?? []);
@@ -88,8 +88,8 @@ class SocketTransport {
           });
     // With no machines yet, nothing else would write the file.
     if (options.simulation.names.length === 0) this.#world?.write({});
-    this.#unsubscribe = options.simulation.onChange(() => this.#look());
-    this.#look();
+    this.#unsubscribe = options.simulation.onChange(() => this.#scheduleAdjust());
+    this.#scheduleAdjust();
   }
 
   async settled(): Promise<void> {
@@ -122,9 +122,9 @@ class SocketTransport {
       const bound = this.#listeners.get(`${view.name}/kubernetes`)?.address();
       const endpoint = endpointOf(view);
       if (bound === undefined || endpoint === undefined) continue;
-      if (movesHere(view, endpoint.host)) continue;
+      if (isFloatingAddress(view, endpoint.host)) continue;
       // An endpoint that is a control plane's own address is not load-balanced.
-      if (endpoint.port === KUBERNETES_PORT && isOfMachine(this.#options.simulation, endpoint.host)) continue;
+      if (endpoint.port === KUBERNETES_PORT && isMachineAddress(this.#options.simulation, endpoint.host)) continue;
       const key = socketKey(endpoint.host, endpoint.port);
       found.set(key, [...(found.get(key) ?? []), bound]);
     }
@@ -140,7 +140,7 @@ class SocketTransport {
     this.#world?.remove();
   }
 
-  #look(): void {
+  #scheduleAdjust(): void {
     if (this.#isDirty || this.#isClosed) return;
     this.#isDirty = true;
     this.#work = this.#work
@@ -180,7 +180,7 @@ class SocketTransport {
     this.#adjusted.set(view.name, view);
   }
 
-  #talosWish(view: RunningView): Wish | undefined {
+  #talosWish(view: RunningView): DesiredListener | undefined {
     const { run } = view;
     if (run.api.kind === 'down') {
       // While the secured API comes up, open connections to the old one continue.
@@ -226,7 +226,7 @@ class SocketTransport {
     };
   }
 
-  #trustdWish(view: RunningView): Wish {
+  #trustdWish(view: RunningView): DesiredListener {
     const { simulation } = this.#options;
     const { run, machine, name } = view;
     const addresses = openAddresses(run, view.network, TRUSTD_PORT);
@@ -247,7 +247,7 @@ class SocketTransport {
     };
   }
 
-  #kubernetesWish(view: RunningView): Wish {
+  #kubernetesWish(view: RunningView): DesiredListener {
     const addresses = openAddresses(view.run, view.network, KUBERNETES_PORT);
     return {
       bootId: view.run.bootId,
@@ -266,7 +266,7 @@ class SocketTransport {
     };
   }
 
-  async #adjustOne(id: string, wish: Wish | undefined): Promise<void> {
+  async #adjustOne(id: string, wish: DesiredListener | undefined): Promise<void> {
     const listener = this.#listeners.get(id);
     if (wish === undefined) {
       this.#listeners.delete(id);

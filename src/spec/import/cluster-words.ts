@@ -12,15 +12,15 @@ export function clusterNameIn(plane: MachineConfig): string {
 }
 
 /** The `network` keys that differ from the defaults. KubePrism and discovery are turned off only if all machines have them off. */
-export function networkWords(plane: MachineConfig, all: readonly MachineConfig[]): PlainMap {
+export function importedNetworkKeys(plane: MachineConfig, all: readonly MachineConfig[]): PlainMap {
   const { kubernetes } = effectiveOf(plane);
   const configs = all.map(effectiveOf);
   const [network] = documentsOf(plane, 'KubeNetworkConfig');
   const domain = asText(valueAt(legacyOf(plane), 'cluster', 'network', 'dnsDomain') ?? network?.['dnsDomain']);
   const { cni } = kubernetes;
   return without({
-    pods: rangeWord(kubernetes.pods, IPV4_RANGES.pods),
-    services: rangeWord(kubernetes.services, IPV4_RANGES.services),
+    pods: nonDefaultRanges(kubernetes.pods, IPV4_RANGES.pods),
+    services: nonDefaultRanges(kubernetes.services, IPV4_RANGES.services),
     domain: domain === 'cluster.local' ? undefined : domain,
     cni: cni.kind === 'custom' && cni.urls.length > 0 ? { urls: cni.urls } : cni.kind === 'none' ? 'none' : undefined,
     kubeProxy: kubernetes.kubeProxy ? undefined : false,
@@ -38,6 +38,6 @@ export function allowsScheduling(plane: MachineConfig): boolean {
   return node !== undefined && valueAt(node, 'taints', CONTROL_PLANE_KEY) === undefined;
 }
 
-function rangeWord(ranges: readonly string[], usual: string): unknown {
+function nonDefaultRanges(ranges: readonly string[], usual: string): unknown {
   return ranges.length > 1 ? ranges : ranges[0] === usual ? undefined : ranges[0];
 }

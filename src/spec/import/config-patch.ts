@@ -40,13 +40,13 @@ export function patchesOf(changes: readonly Change[]): readonly PlainMap[] {
   for (const change of changes) {
     const into = change.kind === 'delete' ? deletes : sets;
     const fragment = into.get(change.document) ?? { ...change.header };
-    place(fragment, change.path, change.kind === 'delete' ? { $patch: 'delete' } : change.value);
+    setAtPath(fragment, change.path, change.kind === 'delete' ? { $patch: 'delete' } : change.value);
     into.set(change.document, fragment);
   }
   return [...deletes.values(), ...sets.values()];
 }
 
-function place(fragment: Record<string, unknown>, path: readonly string[], value: unknown): void {
+function setAtPath(fragment: Record<string, unknown>, path: readonly string[], value: unknown): void {
   const [key, ...rest] = path;
   if (key === undefined) {
     if (isRecord(value)) Object.assign(fragment, value);
@@ -58,7 +58,7 @@ function place(fragment: Record<string, unknown>, path: readonly string[], value
   }
   const inner = fragment[key];
   const child: Record<string, unknown> = isRecord(inner) ? { ...inner } : {};
-  place(child, rest, value);
+  setAtPath(child, rest, value);
   fragment[key] = child;
 }
 

@@ -41,7 +41,7 @@ function tagOf(image: string | undefined): string | undefined {
   return image === undefined ? undefined : /:(v\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)/.exec(image)?.[1];
 }
 
-export function installWord(config: MachineConfig): PlainMap | undefined {
+export function importedInstall(config: MachineConfig): PlainMap | undefined {
   if (config.facts?.platform === 'container') return undefined;
   const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
   const install = valueAt(legacyOf(config), 'machine', 'install');
@@ -81,15 +81,15 @@ export function timeservers(config: MachineConfig): readonly string[] {
 
 export const CONTROL_PLANE_KEY = 'node-role.kubernetes.io/control-plane';
 /** Label and taint keys that Talos adds to every control plane. */
-const OF_TALOS = [CONTROL_PLANE_KEY, 'node.kubernetes.io/exclude-from-external-load-balancers'];
+const TALOS_DEFAULT_KEYS = [CONTROL_PLANE_KEY, 'node.kubernetes.io/exclude-from-external-load-balancers'];
 
 /** Extracts the node's `labels`, `annotations` and `taints`. */
-export function registrationWords(config: MachineConfig): PlainMap {
+export function importedRegistration(config: MachineConfig): PlainMap {
   const [document] = documentsOf(config, 'KubeNodeConfig');
   const machine = valueAt(legacyOf(config), 'machine');
   const mapOf = (key: string, field: string): PlainMap | undefined => {
     const all = { ...textMap(valueAt(machine, field)), ...textMap(valueAt(document, key)) };
-    const own = Object.entries(all).filter(([name]) => config.role === 'worker' || !OF_TALOS.includes(name));
+    const own = Object.entries(all).filter(([name]) => config.role === 'worker' || !TALOS_DEFAULT_KEYS.includes(name));
     return own.length === 0 ? undefined : Object.fromEntries(own);
   };
   return without({

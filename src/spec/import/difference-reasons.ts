@@ -6,7 +6,7 @@ import { fieldKind } from './field-kind.ts';
 import { isOnlyOff } from './off-by-default.ts';
 import { sameImage, STOCK_IMAGE } from './image-references.ts';
 
-export interface Found {
+export interface RawDifference {
   /** The node's name, or empty if unknown. */
   readonly node: string;
   readonly document: string;
@@ -22,13 +22,13 @@ export interface Found {
 type Documents = ReadonlyMap<string, unknown>;
 
 export interface Reason {
-  readonly matches: (found: Found) => boolean;
+  readonly matches: (found: RawDifference) => boolean;
   readonly reason: string;
   readonly isSameMeaning: boolean;
 }
 
 /** Returns the first matching reason. */
-export function reasonOf(found: Found): Reason | undefined {
+export function reasonOf(found: RawDifference): Reason | undefined {
   return REASONS.find(({ matches }) => matches(found));
 }
 
@@ -205,13 +205,13 @@ const REASONS: readonly Reason[] = [
       path === '' &&
       was === undefined &&
       isRecord(is) &&
-      saysNoMoreThan(is, 'enabled'),
+      hasOnlyFlag(is, 'enabled'),
     reason: 'CoreDNS is on unless it is switched off; Talos 1.14 writes it down',
     isSameMeaning: true,
   },
   {
     matches: ({ document, path, was, is }) =>
-      document === 'KubeNodeConfig' && path === '' && was === undefined && isRecord(is) && saysNoMoreThan(is),
+      document === 'KubeNodeConfig' && path === '' && was === undefined && isRecord(is) && hasOnlyFlag(is),
     reason: 'an empty document says nothing',
     isSameMeaning: true,
   },
@@ -334,7 +334,7 @@ function hasManifestOf(document: unknown, documents: Documents): boolean {
 }
 
 /** True if the document has only `apiVersion`, `kind` and, if given, `flag` set to true. */
-function saysNoMoreThan(document: Readonly<Record<string, unknown>>, flag?: string): boolean {
+function hasOnlyFlag(document: Readonly<Record<string, unknown>>, flag?: string): boolean {
   const isKnown = Object.keys(document).every((own) => own === 'apiVersion' || own === 'kind' || own === flag);
   return isKnown && (flag === undefined || document[flag] === true);
 }

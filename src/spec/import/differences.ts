@@ -4,7 +4,7 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { documentName, withoutEmpty } from '../../talos/config-values.ts';
-import { isNameList, reasonOf, sameCard, sameEntries, sameSet, type Found } from './difference-reasons.ts';
+import { isNameList, reasonOf, sameCard, sameEntries, sameSet, type RawDifference } from './difference-reasons.ts';
 import { jsonText } from './draft.ts';
 import type { PlainMap } from './plain-yaml.ts';
 
@@ -35,7 +35,7 @@ export function configDifferences(
   rendered: readonly NamedDocument[],
 ): readonly ConfigDifference[] {
   const [before, after] = [byName(made), byName(rendered)];
-  const found: Found[] = [];
+  const found: RawDifference[] = [];
   const configs = { was: before, is: after };
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const at = { node, document, path: '', steps: [], was: before.get(document), is: after.get(document), configs };
@@ -70,11 +70,11 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, inner]) => [key, sorted(inner)]));
 }
 
-function isAnyCard({ path, was }: Found): boolean {
+function isAnyCard({ path, was }: RawDifference): boolean {
   return path.endsWith('.deviceSelector') && jsonText(was) === '{"physical":true}';
 }
 
-function compare(at: Found, found: Found[]): void {
+function compare(at: RawDifference, found: RawDifference[]): void {
   if (jsonText(at.was) === jsonText(at.is)) return;
   if (isRecord(at.was) && isRecord(at.is) && !sameCard(at.was, at.is) && !isAnyCard(at)) {
     for (const key of new Set([...Object.keys(at.was), ...Object.keys(at.is)])) {

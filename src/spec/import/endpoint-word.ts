@@ -16,7 +16,7 @@ export interface ImportedPlane {
  * The URL is kept verbatim, because it is also the service-account token issuer. It is marked `outside` unless its host belongs to a control
  * plane and it has a port.
  */
-export function endpointWord(url: string, planes: readonly ImportedPlane[]): unknown {
+export function importedEndpoint(url: string, planes: readonly ImportedPlane[]): unknown {
   if (!URL.canParse(url))
     throw new IchorError('invalid-input', `the endpoint ${JSON.stringify(url)} is no URL`, {
       hint: 'Write https://HOST:6443 there.',

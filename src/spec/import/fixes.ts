@@ -6,7 +6,7 @@ const WIDTH = 118;
 
 /** Writes each error once, even if it affects many nodes. */
 export function withFixes(text: string, findings: readonly Finding[], file: string): string {
-  const places = placesIn(text);
+  const places = commentLineFinder(text);
   const comments = new Map<number, Set<string>>();
   for (const { severity, message, hint, where } of findings) {
     if (severity !== 'error' || (where !== undefined && where.file !== file)) continue;
@@ -24,7 +24,7 @@ export function withFixes(text: string, findings: readonly Finding[], file: stri
 }
 
 /** Maps a line inside a block scalar to the block's first line, because a comment inside would become part of the value. */
-function placesIn(text: string): (line: number) => number {
+function commentLineFinder(text: string): (line: number) => number {
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { lineCounter, prettyErrors: false });
   const blocks: { readonly first: number; readonly last: number }[] = [];

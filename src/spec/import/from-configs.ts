@@ -5,19 +5,25 @@
 import { IchorError } from '../../base/errors.ts';
 import { DNS_NAME, hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
 import { clusterNameOf } from './cluster-name.ts';
-import { allowsScheduling, clusterNameIn, networkWords } from './cluster-words.ts';
+import { allowsScheduling, clusterNameIn, importedNetworkKeys } from './cluster-words.ts';
 import {
   certificateNames,
   effectiveOf,
-  installWord,
+  importedInstall,
   nameservers,
-  registrationWords,
+  importedRegistration,
   timeservers,
   versionsOf,
 } from './config-words.ts';
 import { sameJson, type DraftNode, type DraftPatch, type SpecDraft } from './draft.ts';
-import { endpointWord } from './endpoint-word.ts';
-import { linkOfVip, linkWords, placeOf, unmanagedWords, type LinkWords } from './link-words.ts';
+import { importedEndpoint } from './endpoint-word.ts';
+import {
+  linkOfVip,
+  importedLinkKeys,
+  machineAddressing,
+  unmanagedLinkKeys,
+  type ImportedLinkKeys,
+} from './link-words.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
 import type { ImportNote } from './note.ts';
@@ -101,8 +107,8 @@ function freeName(config: MachineConfig, taken: ReadonlyMap<string, unknown>): s
   for (let count = 1; ; count += 1) if (!isTaken(`${config.role}-${count}`)) return `${config.role}-${count}`;
 }
 
-function linksOf({ config, takes }: ImportedNode, vip: string | undefined): LinkWords | undefined {
-  return takes('links') ? linkWords(config, config.role === 'controlplane' ? vip : undefined) : undefined;
+function linksOf({ config, takes }: ImportedNode, vip: string | undefined): ImportedLinkKeys | undefined {
+  return takes('links') ? importedLinkKeys(config, config.role === 'controlplane' ? vip : undefined) : undefined;
 }
 
 /** The VIP that all control planes share, if `network.vip` can express it. */
@@ -122,7 +128,7 @@ function sharedVip(machines: readonly ImportedNode[]): string | undefined {
 
 /** The subnet that contains all known addresses, if their prefixes agree. Ichor searches it for machines. */
 function sharedSubnet(configs: readonly MachineConfig[]): string | undefined {
-  const places = configs.map(placeOf);
+  const places = configs.map(machineAddressing);
   const cidrs = places.flatMap(({ ip, prefix }) => parseCidr(`${ip}/${prefix}`) ?? []);
   const [subnet, ...others] = new Set(cidrs.map(networkOf));
   // A host prefix (/32 or /128) says nothing about the subnet.
@@ -142,25 +148,25 @@ function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineCon
     gateway: agreed(
       statics.length > 0
         ? statics.map(({ values }) => values['gateway'])
-        : configs.map((config) => placeOf(config).gateway),
+        : configs.map((config) => machineAddressing(config).gateway),
     ),
     nameservers: agreed(nodes.map(({ values }) => values['nameservers'])),
     timeservers: agreed(nodes.map(({ values }) => values['timeservers'])),
   });
 }
 
-interface Drafting {
+interface DraftContext {
   /** The first control plane, whose versions become the cluster's. */
   readonly plane: MachineConfig;
   readonly vip: string | undefined;
   readonly options: DraftOptions;
 }
 
-function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): DraftNode {
+function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext): DraftNode {
   const { name, config, takes } = machine;
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
-  const links = linksOf(machine, vip)?.values ?? unmanagedWords(config, role === 'controlplane' ? vip : undefined);
+  const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
   // Ichor adds these SANs to control planes automatically.
   const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
@@ -170,7 +176,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): Dr
   };
   const optional = {
     ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)),
-    ...registrationWords(config),
+    ...importedRegistration(config),
   };
   return {
     name,
@@ -179,12 +185,12 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: Drafting): Dr
       talos: own.talos === common.talos ? undefined : own.talos,
       kubernetes: own.kubernetes === common.kubernetes ? undefined : own.kubernetes,
       ...links,
-      dnsName: placeOf(config).ip === undefined ? dnsNameOf(config) : undefined,
+      dnsName: machineAddressing(config).ip === undefined ? dnsNameOf(config) : undefined,
       // Changing the hostname would register a new Kubernetes Node.
       hostname: config.hostname === name ? undefined : 'unmanaged',
       uuid: facts.uuid,
       serial: facts.serial,
-      install: takes('install') ? installWord(config) : undefined,
+      install: takes('install') ? importedInstall(config) : undefined,
       ...options.imageOf?.(config),
       ...Object.fromEntries(OPTIONAL_KEYS.filter(takes).map((key) => [key, Reflect.get(optional, key)])),
       ...facts.values,
@@ -201,14 +207,14 @@ function dnsNameOf({ address = '' }: MachineConfig): string | undefined {
 }
 
 function addressNotes({ name, config }: ImportedNode): readonly ImportNote[] {
-  if ((placeOf(config).ip ?? dnsNameOf(config)) !== undefined) return [];
+  if ((machineAddressing(config).ip ?? dnsNameOf(config)) !== undefined) return [];
   const reason =
     'the config does not say where the machine answers: write `address: { reserved: IP }`, or `mac` and `network.subnet`';
   return [{ kind: 'check', place: config.file, what: `${name} has no address`, reason }];
 }
 
 /** Fallback versions for configs that name none. */
-export const USUAL = { talos: 'v1.13.9', kubernetes: 'v1.36.0' } as const;
+export const FALLBACK_VERSIONS = { talos: 'v1.13.9', kubernetes: 'v1.36.0' } as const;
 
 function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
   const versions = versionsOf(plane);
@@ -217,7 +223,7 @@ function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
     .map((key) => ({
       kind: 'check',
       place: plane.file,
-      what: `${key}: ${USUAL[key]}`,
+      what: `${key}: ${FALLBACK_VERSIONS[key]}`,
       reason: 'the config names no image with a version: write the one that runs, or `ichor apply` will change it',
     }));
 }
@@ -230,10 +236,10 @@ function clusterValues(
   const versions = versionsOf(plane);
   const planes = machines
     .filter(({ config }) => config.role === 'controlplane')
-    .map(({ name, config }) => ({ name, ip: placeOf(config).ip, documents: config.documents }));
+    .map(({ name, config }) => ({ name, ip: machineAddressing(config).ip, documents: config.documents }));
   const kept = machines.flatMap(({ config }) => keptOf(config));
   const words = Object.entries(
-    networkWords(
+    importedNetworkKeys(
       plane,
       machines.map(({ config }) => config),
     ),
@@ -241,9 +247,9 @@ function clusterValues(
   return without({
     ichor: 1,
     name: clusterNameOf(clusterNameIn(plane)),
-    endpoint: endpointWord(effectiveOf(plane).kubernetes.endpoint ?? '', planes),
-    talos: versions.talos ?? USUAL.talos,
-    kubernetes: versions.kubernetes ?? USUAL.kubernetes,
+    endpoint: importedEndpoint(effectiveOf(plane).kubernetes.endpoint ?? '', planes),
+    talos: versions.talos ?? FALLBACK_VERSIONS.talos,
+    kubernetes: versions.kubernetes ?? FALLBACK_VERSIONS.kubernetes,
     secrets,
     network: without({ ...network, ...Object.fromEntries(words.filter(([key]) => !setsKey(kept, key))) }),
     scheduling: allowsScheduling(plane) && !setsKey(kept, 'scheduling') ? true : undefined,

@@ -15,13 +15,13 @@ import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
 import { without } from './talhelper/devices.ts';
 
 /** A machine's address, prefix and gateway, as far as its config and facts reveal them. */
-export interface MachinePlace {
+export interface MachineAddressing {
   readonly ip: string | undefined;
   readonly prefix: number | undefined;
   readonly gateway: string | undefined;
 }
 
-export function placeOf(config: MachineConfig): MachinePlace {
+export function machineAddressing(config: MachineConfig): MachineAddressing {
   const { links } = effectiveOf(config);
   const gatewayOf = ({ routes }: (typeof links)[number]): string | undefined =>
     routes.find(({ network, gateway }) => network === undefined && gateway !== undefined)?.gateway;
@@ -42,11 +42,11 @@ export function placeOf(config: MachineConfig): MachinePlace {
 }
 
 /** The keys for a node whose links Ichor does not manage. The cluster's `vip` still needs a link name. */
-export function unmanagedWords(config: MachineConfig, vip: string | undefined): PlainMap {
-  const { ip } = placeOf(config);
+export function unmanagedLinkKeys(config: MachineConfig, vip: string | undefined): PlainMap {
+  const { ip } = machineAddressing(config);
   return without({
     address: ip === undefined ? 'unmanaged' : { unmanaged: ip },
-    mac: macWord(config, undefined),
+    mac: importedMacs(config, undefined),
     link: vip === undefined ? undefined : linkOfVip(config, vip),
   });
 }
@@ -57,7 +57,7 @@ export function linkOfVip(config: MachineConfig, vip: string): string | undefine
   return asText(document?.['link'] ?? devices.find((device) => valueAt(device, 'vip', 'ip') === vip)?.['interface']);
 }
 
-export interface LinkWords {
+export interface ImportedLinkKeys {
   readonly values: PlainMap;
   /** The VIP on the link that has the node's address, which is the link that `network.vip` uses. */
   readonly vip: string | undefined;
@@ -66,11 +66,11 @@ export interface LinkWords {
 }
 
 /** Returns undefined if no link gives the machine its address. The cluster's `vip` is omitted from the entries. */
-export function linkWords(config: MachineConfig, vip: string | undefined): LinkWords | undefined {
+export function importedLinkKeys(config: MachineConfig, vip: string | undefined): ImportedLinkKeys | undefined {
   const entries = linkEntries(config);
-  const { ip } = placeOf(config);
+  const { ip } = machineAddressing(config);
   if (entries === undefined) return undefined;
-  if (entries.length === 0) return defaultWords(config, ip);
+  if (entries.length === 0) return defaultDhcpKeys(config, ip);
   const found = primaryOf(entries, ip);
   if (found === undefined) return undefined;
   const { entry, holder, cidr } = found;
@@ -96,7 +96,7 @@ export function linkWords(config: MachineConfig, vip: string | undefined): LinkW
   return {
     values: without({
       address: cidr ?? (ip === undefined ? 'dhcp' : { reserved: ip }),
-      mac: port === undefined ? mac : macWord(config, port.mac),
+      mac: port === undefined ? mac : importedMacs(config, port.mac),
       link,
       gateway,
       links: links.length === 0 ? undefined : isFoundByAddress ? withAddress(links, listed, found) : links,
@@ -107,10 +107,10 @@ export function linkWords(config: MachineConfig, vip: string | undefined): LinkW
 }
 
 /** A config without links runs DHCP on all cards, and so does a cluster file node that names no card. */
-function defaultWords(config: MachineConfig, ip: string | undefined): LinkWords | undefined {
+function defaultDhcpKeys(config: MachineConfig, ip: string | undefined): ImportedLinkKeys | undefined {
   const { links, defaultDhcp } = effectiveOf(config);
   const isPlain = links.length === 0 && defaultDhcp && (config.facts?.platform ?? 'metal') === 'metal';
-  if (!isPlain || macWord(config, undefined) !== undefined) return undefined;
+  if (!isPlain || importedMacs(config, undefined) !== undefined) return undefined;
   return { values: { address: ip === undefined ? 'dhcp' : { reserved: ip } }, vip: undefined };
 }
 
@@ -186,7 +186,7 @@ function choiceOf(
   const name = asText(written);
   const isBare = Object.keys(rest).length === 0;
   const selected = isRecord(selector) ? exactMac(selector) : undefined;
-  const mac = macWord(config, asText(own) ?? selected);
+  const mac = importedMacs(config, asText(own) ?? selected);
   if (name === undefined && sameJson(selector, { physical: true })) {
     // Setting `mac` restricts the config to that one card.
     const card = config.facts?.hasSeveralCards === true ? undefined : config.facts?.macs?.[0];
@@ -229,7 +229,7 @@ function withAddress(links: readonly PlainMap[], listed: PlainMap, { entry, hold
 }
 
 /** Lists the config's own MAC first, because the address is assigned to the first MAC. */
-function macWord({ facts }: MachineConfig, own: string | undefined): unknown {
+function importedMacs({ facts }: MachineConfig, own: string | undefined): unknown {
   const macs = [...new Set([...(own === undefined ? [] : [own]), ...(facts?.macs ?? [])])];
   return macs.length > 1 ? macs : macs[0];
 }

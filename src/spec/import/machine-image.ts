@@ -19,7 +19,7 @@ export interface MachineImage {
   readonly kernelArgs: readonly string[];
 }
 
-export type ImageWords = {
+export type ImportedImageKeys = {
   readonly platform?: string;
   readonly hardware?: readonly string[];
   readonly image?: PlainMap;

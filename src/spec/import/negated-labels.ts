@@ -2,7 +2,7 @@
 import { applyPatches } from '../../talos/patch/patch.ts';
 import { valueAt } from '../patch-facts.ts';
 import { legacyOf, versionsOf } from './config-words.ts';
-import { USUAL } from './from-configs.ts';
+import { FALLBACK_VERSIONS } from './from-configs.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';
 
@@ -14,7 +14,7 @@ export function withoutNegatedLabel(config: MachineConfig): {
   const value = String(valueAt(legacyOf(config), 'machine', 'kubelet', 'extraArgs', 'node-labels'));
   if (config.kept !== undefined || !/^![^,=]+$/.test(value)) return { config, notes: [] };
   const patch = 'machine: { kubelet: { extraArgs: { node-labels: { $patch: delete } } } }';
-  const { documents } = applyPatches(config.documents, [patch], versionsOf(config).talos ?? USUAL.talos);
+  const { documents } = applyPatches(config.documents, [patch], versionsOf(config).talos ?? FALLBACK_VERSIONS.talos);
   const reason = `the kubelet does not start with it. This patch removes the label: \`machine: {nodeLabels: {${value.slice(1)}: {$patch: delete}}}\``;
   return {
     config: { ...config, documents },

@@ -123,7 +123,7 @@ export function importNodes(text: string, name: string): NodesImport {
         : (kubernetesRange(talos).default ?? `${kubernetesRange(talos).newest}.0`),
     ),
     secrets: 'secrets.sops.yaml',
-    ...tailnetWords(read['headscale_login_server'], note),
+    ...importedTailscaleFeature(read['headscale_login_server'], note),
     ...((isVip || subnet !== undefined || typeof read['gateway'] === 'string') && {
       network: {
         ...(subnet !== undefined && { subnet }),
@@ -137,7 +137,7 @@ export function importNodes(text: string, name: string): NodesImport {
   return { text: specText(factored(draft)), notes, secrets: secretsOfDocuments([read]) };
 }
 
-function tailnetWords(loginServer: unknown, note: Note): PlainMap {
+function importedTailscaleFeature(loginServer: unknown, note: Note): PlainMap {
   if (typeof loginServer !== 'string') return {};
   note(
     'headscale_login_server',

@@ -1,7 +1,7 @@
 /** YAML as plain values by the rules of the YAML library that Talos and talhelper are built with (octal `0644`, `yes` is text …). */
 import { NEWEST } from '../../catalog/versions.ts';
 import { parseDocuments } from '../../talos/yaml/parse.ts';
-import { followed } from '../../talos/yaml/node.ts';
+import { resolveAlias } from '../../talos/yaml/node.ts';
 import type { YamlNode } from '../../talos/yaml/node.ts';
 import { isRecord } from '../patch-facts.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -30,7 +30,7 @@ export function documentsOfFile(text: string, file: string): readonly unknown[] 
 }
 
 function plainOf(node: YamlNode): unknown {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind === 'seq') return target.items.map(plainOf);
   if (target.kind === 'map') return mapOf(target.entries);
   const { resolved, text } = target;
@@ -54,7 +54,7 @@ function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlN
   const own: Record<string, unknown> = {};
   const merged: Record<string, unknown> = {};
   for (const { key, value } of entries) {
-    const name = followed(key);
+    const name = resolveAlias(key);
     if (name.kind !== 'scalar') continue;
     if (name.text !== '<<') {
       own[name.text] = plainOf(value);

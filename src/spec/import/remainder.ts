@@ -1,6 +1,6 @@
 /** Turns the settings that cluster file keys cannot express into patches, each written once for all machines that share it. */
 import { documentOf, type Document } from '../../talos/documents-text.ts';
-import { isOfBundle } from '../../talos/documents/secret-fields.ts';
+import { isBundleField } from '../../talos/documents/secret-fields.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { configChanges, patchesOf, type Change } from './config-patch.ts';
 import { isLong } from './long-patches.ts';
@@ -9,7 +9,7 @@ import { jsonText, sameJson, type DraftNode, type DraftPatch, type SpecDraft } f
 import { plainObject } from './machine-configs.ts';
 import { withSwitchesOff } from './off-by-default.ts';
 import { recordList } from './plain-yaml.ts';
-import { isOfKey, placeText, reachOf } from './settings.ts';
+import { isOfKey, settingPathText, reachOf } from './settings.ts';
 import { patchYaml } from './talhelper/links.ts';
 import { STOCK_IMAGE } from './image-references.ts';
 
@@ -38,7 +38,7 @@ export function remainderOf({ rendered, original: written, card, hasBundle }: Co
     (change) =>
       !meansSame(change) &&
       !followsKeys(change) &&
-      (hasBundle || !isOfBundle(change.document.split('/')[0] ?? '', change.path)),
+      (hasBundle || !isBundleField(change.document.split('/')[0] ?? '', change.path)),
   );
 }
 
@@ -51,7 +51,8 @@ function followsKeys(change: Change): boolean {
   const isImage =
     change.path.at(-1) === 'image' && (change.kind === 'delete' || STOCK_IMAGE.test(String(change.value)));
   const isInstall =
-    isOfKey('install', change) || /^machine\.install($|\.(extraKernelArgs|grubUseUKICmdline))/.test(placeText(change));
+    isOfKey('install', change) ||
+    /^machine\.install($|\.(extraKernelArgs|grubUseUKICmdline))/.test(settingPathText(change));
   return isImage || isInstall || isOfKey('certSANs', change);
 }
 

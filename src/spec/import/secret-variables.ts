@@ -91,7 +91,7 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
  */
 export function revealedNotes(text: string, encrypted: readonly SecretVariable[]): readonly ImportNote[] {
   return encrypted
-    .filter((one) => (one.value ?? '').length >= 8 && standsIn(text, one))
+    .filter((one) => (one.value ?? '').length >= 8 && containsVariableValue(text, one))
     .map(({ name, file = 'an encrypted file', key = name }) => ({
       kind: 'secret',
       place: file,
@@ -101,7 +101,7 @@ export function revealedNotes(text: string, encrypted: readonly SecretVariable[]
 }
 
 /** Whether the value is still in a text, as a whole word. */
-export function standsIn(text: string, { value }: SecretVariable): boolean {
+export function containsVariableValue(text: string, { value }: SecretVariable): boolean {
   return value !== undefined && wordPattern(value).test(text);
 }
 
@@ -150,7 +150,7 @@ function referred({ written, parts }: SecretText, node: string, names: VariableN
 }
 
 /** Shorter values would match by coincidence. */
-const SHORTEST = 4;
+const MIN_VALUE_LENGTH = 4;
 /** Values common to any config. Matching an environment variable with such a value proves nothing. */
 const PLAIN = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
 
@@ -177,7 +177,7 @@ class VariableNames {
       if (
         (!isOwn || isAny) &&
         value !== undefined &&
-        value.length >= SHORTEST &&
+        value.length >= MIN_VALUE_LENGTH &&
         (file !== undefined || !PLAIN.test(value))
       )
         result = result.replaceAll(wordPattern(value), `\${${name}}`);

@@ -9,13 +9,13 @@ import { plainObject } from './machine-configs.ts';
 import { plainDocuments } from './plain-yaml.ts';
 
 /** A document (`v1alpha1`, `Kind`, `Kind/name`) and the keys down to a value in it. */
-export interface SettingPlace {
+export interface SettingPath {
   readonly document: string;
   readonly path: readonly string[];
 }
 
 /** Patterns over `machine.a.b` and `Kind.a.b`; each also matches what is below it. */
-const PLACES = {
+const KEY_PATH_PATTERNS = {
   links:
     /^(machine\.network\.interfaces|(Link|LinkAlias|Bond|Bridge|VLAN|VRF|Veth|DummyLink|Wireguard|DHCPv[46]|\w+VIP)Config)\b/,
   hostname: /^(machine\.network\.hostname|HostnameConfig)\b/,
@@ -37,24 +37,24 @@ const PLACES = {
   scheduling: /^(cluster\.allowSchedulingOn|KubeNodeConfig\.taints($|\.node-role))/,
 } as const;
 
-export type Key = keyof typeof PLACES;
+export type Key = keyof typeof KEY_PATH_PATTERNS;
 
-export function isOfKey(key: Key, place: SettingPlace): boolean {
-  return PLACES[key].test(placeText(place));
+export function isOfKey(key: Key, place: SettingPath): boolean {
+  return KEY_PATH_PATTERNS[key].test(settingPathText(place));
 }
 
-export function placeText({ document, path }: SettingPlace): string {
+export function settingPathText({ document, path }: SettingPath): string {
   const [kind = ''] = document.split('/');
   return (kind === 'v1alpha1' ? path : [kind, ...path]).join('.');
 }
 
 /** Whether a patch has a setting of that key: an edit of the key would then have no effect, or the setting would be there twice. */
 export function setsKey(patches: readonly DraftPatch[], key: string): boolean {
-  const pattern = Object.entries(PLACES).find(([name]) => name === key)?.[1];
-  return pattern !== undefined && patches.flatMap(placesOf).some((place) => pattern.test(placeText(place)));
+  const pattern = Object.entries(KEY_PATH_PATTERNS).find(([name]) => name === key)?.[1];
+  return pattern !== undefined && patches.flatMap(patchedPaths).some((place) => pattern.test(settingPathText(place)));
 }
 
-function placesOf({ text }: Pick<DraftPatch, 'text'>): readonly SettingPlace[] {
+function patchedPaths({ text }: Pick<DraftPatch, 'text'>): readonly SettingPath[] {
   return plainDocuments(text)
     .filter(isRecord)
     .flatMap((value) => {
@@ -65,24 +65,26 @@ function placesOf({ text }: Pick<DraftPatch, 'text'>): readonly SettingPlace[] {
     });
 }
 
-const OF_CONTROL_PLANES =
+const CONTROL_PLANE_SETTINGS =
   /^(cluster\.(etcd|apiServer|controllerManager|scheduler|proxy|coreDNS|inlineManifests|extraManifest|adminKubeconfig|allowScheduling|aescbc|secretbox|aggregatorCA|serviceAccount|network\.cni|controlPlane\.localAPIServerPort)|machine\.(controlPlane|nodeLabels|nodeTaints|pods|features\.kubernetesTalosAPIAccess)|KubeNodeConfig\.(labels|taints)|Kube\w+ManifestConfig|KubeStaticPodConfig|Network(Rule|DefaultAction)Config)/;
-const OF_DISKS =
+const DISK_SETTINGS =
   /^(machine\.(disks|systemDiskEncryption)|\w*VolumeConfig|LVM\w+|RAID\w+|EthernetConfig|WatchdogTimerConfig)/;
-const OF_IMAGE = /^(machine\.(kernel|install)|KernelModuleConfig|ExtensionServiceConfig)/;
+const IMAGE_SETTINGS = /^(machine\.(kernel|install)|KernelModuleConfig|ExtensionServiceConfig)/;
 
 /**
  * Decides how widely a setting common to all machines may be shared. Workers reject some control plane settings, and a new machine has
  * different cards and maybe disks. `isAlone` means a one-machine cluster, whose hardware is no guide to the next machine's.
  */
 export function reachOf(
-  place: SettingPlace,
+  place: SettingPath,
   { role, isAlone }: { readonly role: Role; readonly isAlone: boolean },
 ): DraftPatch['reach'] {
-  const text = placeText(place);
+  const text = settingPathText(place);
   if (isOfKey('links', place) || isOfKey('hostname', place)) return 'these';
-  if (isAlone && (OF_DISKS.test(text) || OF_IMAGE.test(text))) return 'these';
+  if (isAlone && (DISK_SETTINGS.test(text) || IMAGE_SETTINGS.test(text))) return 'these';
   const isOfRole =
-    OF_DISKS.test(text) || OF_CONTROL_PLANES.test(text) || CONTROL_PLANE_KINDS.includes(text.split('.')[0] ?? '');
+    DISK_SETTINGS.test(text) ||
+    CONTROL_PLANE_SETTINGS.test(text) ||
+    CONTROL_PLANE_KINDS.includes(text.split('.')[0] ?? '');
   return isOfRole || role === 'worker' ? undefined : 'any-role';
 }

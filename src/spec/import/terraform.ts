@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { isRecord, listAt, mapAt, valueAt } from '../patch-facts.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
-import { placeOf } from './link-words.ts';
+import { machineAddressing } from './link-words.ts';
 import { configsIn, type MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
@@ -130,7 +130,7 @@ export function terraformConfigs(state: TerraformState): {
 
 function withFacts(config: MachineConfig, machine: TerraformMachine, state: TerraformState): MachineConfig {
   const { virtualMachines, kubernetes, images } = state;
-  const { ip = machine.address } = placeOf(config);
+  const { ip = machine.address } = machineAddressing(config);
   const virtual =
     virtualMachines.find(({ name }) => name.toLowerCase() === config.hostname) ??
     virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));

@@ -12,7 +12,7 @@ import { calicoProblems } from './calico-values.ts';
 import { ciliumProblems } from './cilium-values.ts';
 import { featureProblems } from './feature-values.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
-import { cannotWork, leavesOf, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 export const addonValuesRule: ConfigRule = { name: 'the values of add-ons can work', check };
 
@@ -23,7 +23,7 @@ interface Addon {
   readonly values: Fields | undefined;
   /** Top-level keys that the add-on lacks, and that indicate values written for an umbrella chart or a whole object. */
   readonly wrappers: readonly string[];
-  readonly problems?: (scene: ValuesScene) => readonly ValuesProblem[];
+  readonly problems?: (scene: ValuesContext) => readonly ValuesProblem[];
 }
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
@@ -79,7 +79,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
       key: ['features', feature.name, 'install'],
       values: feature.wants.values,
       wrappers: unlessOwn(feature.wants.chart, feature.addon.chart?.name.split('/').slice(-1) ?? []),
-      problems: (scene: ValuesScene) => featureProblems(feature, scene),
+      problems: (scene: ValuesContext) => featureProblems(feature, scene),
     })),
   ];
   return addons.filter((addon) => addon !== false);
@@ -94,7 +94,7 @@ function nested(wrapper: string): ValuesProblem {
   };
 }
 
-function otherDomains({ values, kubernetes: { domain } }: ValuesScene): readonly ValuesProblem[] {
+function otherDomains({ values, kubernetes: { domain } }: ValuesContext): readonly ValuesProblem[] {
   return leavesOf(values)
     .filter(
       ([name, value]) =>
@@ -107,7 +107,7 @@ function otherDomains({ values, kubernetes: { domain } }: ValuesScene): readonly
     );
 }
 
-function argoCdProblems({ values, kubernetes }: ValuesScene): readonly ValuesProblem[] {
+function argoCdProblems({ values, kubernetes }: ValuesContext): readonly ValuesProblem[] {
   const written = new Map(leavesOf(values));
   const namespace = written.get('namespaceOverride') || 'argocd';
   const hasRedis =

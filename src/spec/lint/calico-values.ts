@@ -1,11 +1,11 @@
 /** Settings of Calico's Installation that Talos or the operator refuses (tigera/operator, pkg/controller/installation/validation.go). */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { listAt, textAt } from '../../talos/effective/words.ts';
-import { cannotWork, poolProblems, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+import { cannotWork, poolProblems, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 const POOLS = 'calicoNetwork.ipPools';
 
-export function calicoProblems(scene: ValuesScene): readonly ValuesProblem[] {
+export function calicoProblems(scene: ValuesContext): readonly ValuesProblem[] {
   const { values } = scene;
   const pools = listAt(values, 'calicoNetwork', 'ipPools')
     .map((pool) => ({

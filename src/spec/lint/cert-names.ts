@@ -5,7 +5,7 @@ import { isInside, parseIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { textsAt } from '../patch-facts.ts';
 import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
-import { placeOf } from './rule.ts';
+import { firstSourcePosition } from './rule.ts';
 
 export const certNameRule: ConfigRule = {
   name: 'names in certificates are hosts',
@@ -29,10 +29,16 @@ interface WrittenName {
 }
 
 function writtenNames(cluster: ConfiguredCluster, node: NodeSpec): readonly WrittenName[] {
-  const ofCluster = cluster.certSANs.map((name, index) => ({ name, where: placeOf(cluster, ['certSANs', index]) }));
+  const ofCluster = cluster.certSANs.map((name, index) => ({
+    name,
+    where: firstSourcePosition(cluster, ['certSANs', index]),
+  }));
   const ofNode = node.certSANs
     .filter((name) => !cluster.certSANs.includes(name))
-    .map((name) => ({ name, where: placeOf(cluster, ['nodes', node.name, 'certSANs'], ['nodes', node.name]) }));
+    .map((name) => ({
+      name,
+      where: firstSourcePosition(cluster, ['nodes', node.name, 'certSANs'], ['nodes', node.name]),
+    }));
   const patched = cluster
     .patchesOf(node)
     .documents.flatMap((document) =>

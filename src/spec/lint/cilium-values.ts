@@ -4,11 +4,11 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/words.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
-import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 type Found = readonly (ValuesProblem | false)[];
 
-export function ciliumProblems(scene: ValuesScene): readonly ValuesProblem[] {
+export function ciliumProblems(scene: ValuesContext): readonly ValuesProblem[] {
   return [apiAddress, onTalos, addresses, dependencies, missingKinds]
     .flatMap((check) => check(scene))
     .filter((problem) => problem !== false);
@@ -37,7 +37,7 @@ export function valuesNeedingCrds(values: Fields, manifests: readonly string[]):
   return [...(lacks(/monitoring\.coreos\.com|prometheus/) ? monitors : []), ...(lacks(/cert-manager/) ? issued : [])];
 }
 
-function missingKinds({ values, kubernetes }: ValuesScene): Found {
+function missingKinds({ values, kubernetes }: ValuesContext): Found {
   const names = valuesNeedingCrds(values, kubernetes.manifests);
   const [value] = names;
   return [
@@ -50,7 +50,7 @@ function missingKinds({ values, kubernetes }: ValuesScene): Found {
   ];
 }
 
-function apiAddress({ cluster, kubernetes, values }: ValuesScene): Found {
+function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   const own = !kubernetes.kubeProxy && cluster.network.kubePrism.enabled ? cluster.network.kubePrism.port : undefined;
   const host = String(values['k8sServiceHost'] ?? (own === undefined ? '' : 'localhost'));
   const port = Number(values['k8sServicePort'] ?? own);
@@ -99,7 +99,7 @@ function apiAddress({ cluster, kubernetes, values }: ValuesScene): Found {
   ];
 }
 
-function onTalos({ kubernetes, values }: ValuesScene): Found {
+function onTalos({ kubernetes, values }: ValuesContext): Found {
   const paths = { 'cni.binPath': '/opt/cni/bin', 'cni.confPath': '/etc/cni/net.d' };
   const routesByBpf = !kubernetes.kubeProxy && isOn(values, 'bpf.masquerade') && isOff(values, 'bpf.hostLegacyRouting');
   return [
@@ -126,7 +126,7 @@ const FAMILIES = [
   { key: 'ipv6', name: 'IPv6', mark: ':', pool: 'fd00::/104' },
 ] as const;
 
-function addresses(scene: ValuesScene): Found {
+function addresses(scene: ValuesContext): Found {
   const { kubernetes, values } = scene;
   const mode = String(at(values, 'ipam.mode') ?? 'kubernetes');
   if (!['kubernetes', 'cluster-pool'].includes(mode) || isOn(values, 'eni.enabled')) return [];
@@ -157,7 +157,7 @@ function addresses(scene: ValuesScene): Found {
   });
 }
 
-function dependencies({ cluster, kubernetes, values }: ValuesScene): Found {
+function dependencies({ cluster, kubernetes, values }: ValuesContext): Found {
   const needs = (name: string, what: string, isMet: boolean) =>
     isOn(values, name) && !isMet && cannotWork(name, `needs ${what}`, 'Add that, or remove the value.');
   const replacesProxy =

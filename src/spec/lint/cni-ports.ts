@@ -1,6 +1,6 @@
 /** The ports that a CNI needs between nodes, by the projects' own lists of requirements. */
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
-import { listAt, mapAt, textAt, valueAt, type Words } from '../../talos/effective/words.ts';
+import { listAt, mapAt, textAt, valueAt, type ConfigRecord } from '../../talos/effective/words.ts';
 import type { Cni } from '../model.ts';
 
 export interface CniPort {
@@ -21,7 +21,7 @@ function tunnel(port: number): CniPort {
   return { protocol: 'udp', port, without: 'pods do not reach pods on other nodes' };
 }
 
-function ciliumPorts(values: Words): readonly CniPort[] {
+function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
   const port = Number(values['healthPort'] ?? 4240);
   const health: readonly CniPort[] =
     values['healthChecking'] === false ? [] : [{ protocol: 'tcp', port, without: 'Cilium reports it as unreachable' }];
@@ -36,7 +36,7 @@ function ciliumPorts(values: Words): readonly CniPort[] {
 }
 
 /** If the file defines no pools, Ichor creates VXLAN pools. */
-function calicoPorts(network: Words): readonly CniPort[] {
+function calicoPorts(network: ConfigRecord): readonly CniPort[] {
   const pools = listAt(network, 'ipPools');
   const hasVxlan = pools.length === 0 || pools.some((pool) => textAt(pool, 'encapsulation') === 'VXLAN');
   const bgp: CniPort = { protocol: 'tcp', port: 179, without: 'Calico learns no routes to the pods of other nodes' };

@@ -4,7 +4,14 @@ import { compareVersions } from '../../catalog/version.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
-import { documentPlace, findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+import {
+  documentPosition,
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type Problem,
+} from './rule.ts';
 
 export const controlPlaneRules: readonly ConfigRule[] = [
   { name: 'etcd starts with its arguments', check: onEach(checkEtcd) },
@@ -63,7 +70,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   const without = (kind: string, problem: Pick<Problem, 'severity' | 'message'>): Finding => {
     const hint = `Do not delete ${kind}: its default is what a cluster without further settings needs.`;
     const finding = { ...problem, rule: 'api-server-access' as const, hint, node: node.name };
-    const where = documentPlace(cluster, node, { kind }, [['kind']]);
+    const where = documentPosition(cluster, node, { kind }, [['kind']]);
     return where === undefined ? findingAt(cluster, finding, ['nodes', node.name]) : { ...finding, where };
   };
   const server = `the API server of \`${node.name}\``;

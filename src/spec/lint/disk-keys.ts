@@ -4,7 +4,7 @@ import type { EffectiveConfig } from '../../talos/effective/effective-config.ts'
 import type { EncryptedVolume } from '../../talos/effective/host.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { documentPlace, findingIn, type ConfigRule, type Problem } from './rule.ts';
+import { documentPosition, findingIn, type ConfigRule, type Problem } from './rule.ts';
 
 export const diskKeyRule: ConfigRule = {
   name: 'the machine has what its disk keys need',
@@ -15,7 +15,7 @@ export const diskKeyRule: ConfigRule = {
         problemsOf(node, volume, config?.links ?? []).map((problem): Finding => {
           const { kind, name } = volume;
           const finding = { ...problem, rule: 'disk-key' as const, node: node.name };
-          const where = kind && documentPlace(cluster, node, { kind, name }, [['encryption']]);
+          const where = kind && documentPosition(cluster, node, { kind, name }, [['encryption']]);
           if (where) return { ...finding, where };
           const own = ['nodes', node.name];
           const spec = [[...own, 'volumes', name, 'encryption'], own];

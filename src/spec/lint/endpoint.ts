@@ -111,7 +111,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
 function checkSame(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { url } = cluster.endpoint;
   const used = cluster.configOf(node)?.kubernetes.endpoint;
-  if (used === undefined || placeText(used) === placeText(url)) return [];
+  if (used === undefined || normalizedEndpoint(used) === normalizedEndpoint(url)) return [];
   const problem = {
     ...byRule('endpoint-differs'),
     message: `\`${node.name}\` uses the endpoint ${used}, and this file names ${url}, which Ichor and kubeconfigs use`,
@@ -155,7 +155,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
   });
 }
 
-function placeText(url: string): string {
+function normalizedEndpoint(url: string): string {
   if (!URL.canParse(url)) return url;
   const { host, pathname } = new URL(url);
   return `${host}${pathname.replace(/\/$/, '')}`;

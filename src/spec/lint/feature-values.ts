@@ -1,7 +1,7 @@
 /** Detects chart values that override settings which Talos or the feature's options require. */
 import { valueAt } from '../../talos/effective/words.ts';
 import type { InstalledFeature } from '../node-features.ts';
-import { cannotWork, leavesOf, type ValuesProblem, type ValuesScene } from './values-problem.ts';
+import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 const IN_IMAGE = 'Talos has the driver in its image, and no pod can install one';
 
@@ -21,7 +21,7 @@ const FIXED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 export function featureProblems(
   { name, addon }: InstalledFeature,
-  { values, kubernetes }: ValuesScene,
+  { values, kubernetes }: ValuesContext,
 ): readonly ValuesProblem[] {
   const own = new Map(leavesOf(addon.chart?.values ?? {}));
   const kubeletRoot = kubernetes.parts.kubelet.args['root-dir']?.at(-1) ?? '/var/lib/kubelet';

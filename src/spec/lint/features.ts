@@ -27,7 +27,7 @@ export function lapsingFindings(cluster: Cluster, now: Date): readonly Finding[]
   return cluster.features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
     const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(feature.options, now) : undefined;
-    return remark === undefined ? [] : [placed(cluster, feature, remark)];
+    return remark === undefined ? [] : [featureFinding(cluster, feature, remark)];
   });
 }
 
@@ -56,7 +56,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
     const said = [...(isCommon ? [feature.options] : []), ...Object.values(feature.ofNodes ?? {})];
     const remarks = said.flatMap((options) => checkOptions(definition, options, isReference));
     return [...new Map(remarks.map((remark) => [remark.message, remark])).values()].map((remark) =>
-      placed(cluster, feature, remark),
+      featureFinding(cluster, feature, remark),
     );
   });
 }
@@ -68,7 +68,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     if (after === undefined) return [];
     if (isCircle(cluster.features, feature)) {
       const message = `feature \`${feature.name}\` waits for itself, by way of \`${String(after)}\``;
-      return [placed(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
+      return [featureFinding(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
     const without = cluster.nodes.filter(
@@ -82,7 +82,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     const guess = nearest(String(after), known);
     const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume, nor is it a feature`;
     return [
-      placed(cluster, feature, {
+      featureFinding(cluster, feature, {
         ...byRule('feature-order'),
         message,
         ...(guess === undefined || guess === after ? {} : { hint: `Did you mean \`${guess}\`?` }),
@@ -108,7 +108,7 @@ function checkNodes(cluster: LintedCluster): readonly Finding[] {
   for (const node of cluster.nodes) {
     for (const { feature, definition, use } of featuresOf(cluster, node)) {
       for (const remark of definition.lint?.(use) ?? []) {
-        const finding = placed(cluster, feature, remark);
+        const finding = featureFinding(cluster, feature, remark);
         const key = `${finding.rule}\0${finding.message}`;
         if (!found.has(key)) found.set(key, finding);
       }
@@ -128,7 +128,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
     const feature = cluster.features.find((known) => known.name === name);
     if (feature === undefined || unused.length === 0) return [];
     return [
-      placed(cluster, feature, {
+      featureFinding(cluster, feature, {
         ...byRule('feature-install'),
         message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
         hint: hasChart ? 'Leave it out.' : 'Leave it out, or name a chart: `chart: …`.',
@@ -210,7 +210,7 @@ function hasContainerd(config: { readonly containerd?: unknown } | undefined): b
   return config?.containerd !== undefined;
 }
 
-function placed(cluster: Cluster, feature: Feature, remark: FeatureRemark): Finding {
+function featureFinding(cluster: Cluster, feature: Feature, remark: FeatureRemark): Finding {
   const { severity, rule, message, hint, option } = remark;
   const paths = [
     ['features', feature.name],

@@ -7,14 +7,14 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { FirewallRule } from '../../talos/effective/firewall.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, passes } from '../ip.ts';
+import { isInside, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import { cniPorts } from './cni-ports.ts';
-import { documentPlace, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { documentPosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const firewallRules: readonly ConfigRule[] = [
   { name: 'the firewall leaves open what nodes need of each other', check: (cluster) => checkEach(cluster, checkNode) },
-  { name: 'the firewall lets answers in', check: (cluster) => checkEach(cluster, checkAnswers) },
+  { name: 'the firewall lets answers in', check: (cluster) => checkEach(cluster, checkReturnTraffic) },
 ];
 
 function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonly Finding[] {
@@ -67,7 +67,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
   const { firewall } = config;
   const closed = needsOf(cluster, config).flatMap((need) => {
     if (need.on !== undefined && need.on !== node.role) return [];
-    const rules = firewall.rules.filter((rule) => isAbout(rule, need));
+    const rules = firewall.rules.filter((rule) => coversPort(rule, need));
     const peer = cluster.nodes.find((other) => {
       const ip =
         other === node || (need.from ?? other.role) !== other.role ? undefined : sourceOf(cluster, other, need);
@@ -80,8 +80,8 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
   return closed.map(({ need: { protocol, port, without }, peer, rule }): Finding => {
     const where =
       rule === undefined
-        ? documentPlace(cluster, node, { kind: 'NetworkDefaultActionConfig' }, [['ingress']])
-        : documentPlace(cluster, node, { kind: 'NetworkRuleConfig', name: rule.name }, [['ingress']]);
+        ? documentPosition(cluster, node, { kind: 'NetworkDefaultActionConfig' }, [['ingress']])
+        : documentPosition(cluster, node, { kind: 'NetworkRuleConfig', name: rule.name }, [['ingress']]);
     return {
       ...byRule('firewall-closes-port'),
       message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${without}`,
@@ -101,7 +101,7 @@ const MANY_PORTS = 300;
  * If the default action is `accept`, Talos has no rule for established connections (siderolabs/talos#13926, fixed after the first 1.14 release
  * candidate).
  */
-function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   const { firewall, nameservers, timeservers } = config;
   if (firewall.blocks || isAtLeastMinor(node.talos, '1.15')) return [];
   const isAnswered = (rule: FirewallRule): boolean =>
@@ -116,7 +116,7 @@ function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: Effect
   return firewall.rules
     .filter((rule) => covered(rule) >= MANY_PORTS && !isAnswered(rule))
     .map(({ name, protocol }) => {
-      const where = documentPlace(cluster, node, { kind: 'NetworkRuleConfig', name }, [['portSelector']]);
+      const where = documentPosition(cluster, node, { kind: 'NetworkRuleConfig', name }, [['portSelector']]);
       return {
         ...byRule('firewall-drops-answers'),
         message: `the firewall rule ${name} of \`${node.name}\` covers the ports of its own connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} the answers of ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not name`,
@@ -131,11 +131,12 @@ function checkAnswers(cluster: ConfiguredCluster, node: NodeSpec, config: Effect
 function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: Need): string | undefined {
   const [ip, config] = [wantedIp(node), cluster.configOf(node)];
   const subnets = (port === 2379 || port === 2380 ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
-  const isUsed = ip !== undefined && (subnets.every((subnet) => subnet.startsWith('!')) || passes(ip, subnets));
+  const isUsed =
+    ip !== undefined && (subnets.every((subnet) => subnet.startsWith('!')) || passesSubnetFilter(ip, subnets));
   return isUsed ? ip : undefined;
 }
 
-function isAbout({ protocol, ports }: FirewallRule, need: Need): boolean {
+function coversPort({ protocol, ports }: FirewallRule, need: Need): boolean {
   return protocol === need.protocol && ports.some(([low, high]) => need.port >= low && need.port <= high);
 }
 

@@ -5,7 +5,7 @@ import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effectiv
 import type { Finding } from '../finding.ts';
 import { canonicalIp, isInside, isLinkLocal, parseIp } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
-import { hasPlatformNetwork, linkPlace } from './node-network.ts';
+import { hasPlatformNetwork, linkSourcePosition } from './node-network.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const gatewayRules: readonly ConfigRule[] = [
@@ -96,7 +96,7 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
     link.routes
       .filter(({ gateway }) => gateway !== undefined && !(gateway === common && isTold) && isOutOfReach(gateway, link))
       .map(({ network, gateway }) => {
-        const where = linkPlace(cluster, node, link);
+        const where = linkSourcePosition(cluster, node, link);
         // An IPv6 router may announce the missing network.
         const isCutOff = network === undefined && gateway?.includes(':') === false && !hasIpv4Route(config);
         const effect = isCutOff

@@ -48,13 +48,13 @@ function checkExtensions(cluster: LintedCluster): readonly Finding[] {
     const key = JSON.stringify(use);
     const findings = known.get(key) ?? lintExtensions(use);
     known.set(key, findings);
-    return findings.map((finding) => placed(cluster, node, finding, [['image', 'extensions'], ['hardware']]));
+    return findings.map((finding) => nodeFinding(cluster, node, finding, [['image', 'extensions'], ['hardware']]));
   });
 }
 
 function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { digests, extensions, installer } = node.image;
-  const at = (finding: CatalogFinding): Finding => placed(cluster, node, finding, [['image', 'extensions']]);
+  const at = (finding: CatalogFinding): Finding => nodeFinding(cluster, node, finding, [['image', 'extensions']]);
   // No extension name contains `@`, so one that remains is a malformed pin.
   if (installer === undefined)
     return extensions
@@ -117,7 +117,7 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
         message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it: its service waits forever, and the boot does not finish`,
         hint: 'Write `proxmox: {agent: true}`, or take the extension out.',
       } as const);
-  return [placed(cluster, node, finding, [['proxmox', 'agent']])];
+  return [nodeFinding(cluster, node, finding, [['proxmox', 'agent']])];
 }
 
 /** A service document has no effect without its extension. A cluster-wide document is fine if any node has the extension. */
@@ -184,7 +184,7 @@ function serviceOf(document: PatchDocument): string | undefined {
 
 function checkArguments(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return lintKernelArgs(node.image.kernelArgs, node.talos).map((finding) =>
-    placed(cluster, node, finding, [['image', 'kernelArgs']]),
+    nodeFinding(cluster, node, finding, [['image', 'kernelArgs']]),
   );
 }
 
@@ -193,7 +193,7 @@ function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding
     if (since === undefined || isAtLeastMinor(node.talos, since)) return [];
     const message = `hardware \`${name}\` needs Talos ${since} or later, and \`${node.name}\` is to run ${node.talos}`;
     return [
-      placed(
+      nodeFinding(
         cluster,
         node,
         {
@@ -208,7 +208,7 @@ function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding
   });
 }
 
-function placed(cluster: LintedCluster, node: NodeSpec, finding: CatalogFinding, paths: readonly Path[]): Finding {
+function nodeFinding(cluster: LintedCluster, node: NodeSpec, finding: CatalogFinding, paths: readonly Path[]): Finding {
   const { severity, rule, message, hint } = finding;
   return findingAt(
     cluster,

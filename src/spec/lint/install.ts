@@ -56,7 +56,7 @@ function specPaths({ name }: NodeSpec): readonly Path[] {
 }
 
 /** Platforms that need an install disk. The others start from a ready disk image. */
-const INSTALLS_BY_ITSELF = ['metal'];
+const PLATFORMS_NEEDING_INSTALL_DISK = ['metal'];
 
 const CONFIG_PATHS: readonly Path[] = [
   ['provisioning', 'diskSelector', 'match'],
@@ -90,7 +90,7 @@ function choiceOf(target: InstallTarget): DiskChoice {
 }
 
 function noDisk(node: NodeSpec): Problem | undefined {
-  if (!INSTALLS_BY_ITSELF.includes(node.platform)) return undefined;
+  if (!PLATFORMS_NEEDING_INSTALL_DISK.includes(node.platform)) return undefined;
   return {
     severity: 'error',
     rule: 'nowhere-to-install',

@@ -38,12 +38,12 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   return {
     ...byRule('installer-tag-differs'),
     message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but its Talos version is ${node.talos}: an upgrade would install ${tag}`,
-    hint: `Keep tag and version equal, or ${inPlaceOf(image)}.`,
+    hint: `Keep tag and version equal, or ${installerAlternative(image)}.`,
   };
 }
 
 /** Suggests a replacement for the installer. The schematic must be kept, or the machine would lose its extensions. */
-function inPlaceOf(image: string): string {
+function installerAlternative(image: string): string {
   const id = /\/([0-9a-f]{64}):/.exec(image)?.[1];
   return id === undefined
     ? 'leave the installer out: it then follows from `talos`, `hardware` and `image`'

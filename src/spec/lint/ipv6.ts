@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, isLinkLocal, parseIp, passes } from '../ip.ts';
+import { isInside, isLinkLocal, parseIp, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import type { Path } from '../tree.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
@@ -137,7 +137,7 @@ function emptyFilters({ node, config, addresses, mayGetIpv4 }: Addressing): Foun
     // `depends-on-extension` reports a tailnet.
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
     return (
-      !addresses.some((ip) => passes(ip, subnets)) && {
+      !addresses.some((ip) => passesSubnetFilter(ip, subnets)) && {
         ...byRule('no-address-selected'),
         config: paths,
         message: `no address of \`${node.name}\` in the file matches ${subnets.join(', ')}: ${user} does not start until the node has one`,

@@ -2,7 +2,7 @@
 import { plural } from '../../base/plural.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import { canonicalIp, passes } from '../ip.ts';
+import { canonicalIp, passesSubnetFilter } from '../ip.ts';
 import { controlPlanes } from '../model.ts';
 import { hasKubeVip } from '../vip.ts';
 import { isTunnel } from './endpoint.ts';
@@ -104,10 +104,12 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     const hasFeature = cluster.features.some(({ name, nodes }) => name === 'kube-vip' && nodes.includes(node.name));
     if (config === undefined || !hasFeature) return [];
     const open = [
-      ...(config.nodeSubnets.length === 0 || passes(vip, config.nodeSubnets)
+      ...(config.nodeSubnets.length === 0 || passesSubnetFilter(vip, config.nodeSubnets)
         ? ['machine.kubelet.nodeIP.validSubnets']
         : []),
-      ...(config.etcdSubnets.length === 0 || passes(vip, config.etcdSubnets) ? ['cluster.etcd.advertisedSubnets'] : []),
+      ...(config.etcdSubnets.length === 0 || passesSubnetFilter(vip, config.etcdSubnets)
+        ? ['cluster.etcd.advertisedSubnets']
+        : []),
     ];
     if (open.length === 0) return [];
     const problem = {

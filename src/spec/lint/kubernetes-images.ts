@@ -4,27 +4,27 @@ import { lintKubernetes } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { documentPlace, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const kubernetesImageRule: ConfigRule = {
   name: 'pinned images of Kubernetes have a tag that Talos takes',
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 
-interface PinnedPart {
+interface PinnedComponent {
   readonly part: 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler';
   readonly name: string;
   readonly path: readonly string[];
   readonly kind: string;
 }
 
-const KUBELET: PinnedPart = {
+const KUBELET: PinnedComponent = {
   part: 'kubelet',
   name: 'the kubelet',
   path: ['machine', 'kubelet', 'image'],
   kind: 'KubeletConfig',
 };
-const OF_CONTROL_PLANES: readonly PinnedPart[] = [
+const CONTROL_PLANE_COMPONENTS: readonly PinnedComponent[] = [
   { part: 'apiServer', name: 'the API server', path: ['cluster', 'apiServer', 'image'], kind: 'KubeAPIServerConfig' },
   {
     part: 'controllerManager',
@@ -38,13 +38,13 @@ const OF_CONTROL_PLANES: readonly PinnedPart[] = [
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const parts = cluster.configOf(node)?.kubernetes.parts;
   if (parts === undefined) return [];
-  const own = node.role === 'controlplane' ? [KUBELET, ...OF_CONTROL_PLANES] : [KUBELET];
+  const own = node.role === 'controlplane' ? [KUBELET, ...CONTROL_PLANE_COMPONENTS] : [KUBELET];
   return own.flatMap(({ part, name, path, kind }) => {
     const { image } = parts[part];
     const problem = image === undefined ? undefined : problemOf(node, `${name} of \`${node.name}\``, image);
     if (problem === undefined) return [];
     const origin = { node, config: [path], spec: [['nodes', node.name, 'kubernetes'], ['kubernetes']] };
-    const where = documentPlace(cluster, node, { kind }, [['image']]);
+    const where = documentPosition(cluster, node, { kind }, [['image']]);
     return [{ ...findingIn(cluster, { ...problem, node: node.name }, origin), ...(where && { where }) }];
   });
 }

@@ -2,7 +2,7 @@
 import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
-import type { EffectivePart } from '../../talos/effective/kubernetes.ts';
+import type { EffectiveComponent } from '../../talos/effective/kubernetes.ts';
 import { mapAt } from '../../talos/effective/words.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
@@ -64,7 +64,7 @@ interface PartProblem {
 function problemsOf(
   { kubernetes, talos }: NodeSpec,
   component: KubernetesComponent,
-  { args, config }: EffectivePart,
+  { args, config }: EffectiveComponent,
 ): readonly PartProblem[] {
   const wrong = Object.keys(args).flatMap((argument) => {
     const problem = argumentProblem(component, argument, kubernetes);
@@ -93,7 +93,7 @@ function apiProblems(values: readonly string[], kubernetes: string): readonly Pa
   });
 }
 
-function settingProblems(config: EffectivePart['config'], talos: string): readonly PartProblem[] {
+function settingProblems(config: EffectiveComponent['config'], talos: string): readonly PartProblem[] {
   return Object.entries(config).flatMap(([key, value]) => {
     const why = kubeletConfigProblem(key, value, talos);
     return why === undefined ? [] : [{ argument: key, message: `\`${key}\` in its configuration: ${why}` }];

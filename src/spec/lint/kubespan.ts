@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import { valueAt } from '../patch-facts.ts';
 import { primaryLink } from './node-network.ts';
-import { documentPlace, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const kubeSpanRule: ConfigRule = { name: 'KubeSpan connects all nodes, and its packets fit', check };
 
@@ -18,7 +18,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     const config = cluster.configOf(node);
     if (config?.kubeSpan !== true) return [];
     const origin = { node, config: [['machine', 'network', 'kubespan']], spec: [['network', 'kubeSpan'], ['network']] };
-    const where = documentPlace(cluster, node, { kind: 'KubeSpanConfig' }, [[]]);
+    const where = documentPosition(cluster, node, { kind: 'KubeSpanConfig' }, [[]]);
     return [...peerWarnings(node, config, outside), ...mtuWarnings(node, config), ...cniWarnings(cluster, config)]
       .filter((warning) => warning !== false)
       .map((warning) => ({

@@ -7,8 +7,8 @@ import { listAt, valueAt } from '../patch-facts.ts';
 import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
 
 export const machineFileRules: readonly ConfigRule[] = [
-  { name: 'no path is repeated in machine.files', check: (cluster) => onEachNode(cluster, checkTwice) },
-  { name: 'files are ones that Talos writes', check: (cluster) => onEachNode(cluster, checkTaken) },
+  { name: 'no path is repeated in machine.files', check: (cluster) => onEachNode(cluster, checkDuplicatePaths) },
+  { name: 'files are ones that Talos writes', check: (cluster) => onEachNode(cluster, checkWritable) },
 ];
 
 interface MachineFile {
@@ -45,7 +45,7 @@ function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFi
  * A duplicate containerd part fails with `EtcFileSpecs … already exists`, and the node never boots. For other files the last entry wins,
  * unless it uses `append`.
  */
-function checkTwice(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
+function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
   const first = new Map<string, SourcePosition | undefined>();
   return files.flatMap(({ path, op, where }) => {
     if (!first.has(path)) {
@@ -62,7 +62,7 @@ function checkTwice(node: NodeSpec, files: readonly MachineFile[]): readonly Fin
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Make one file of the two; lists of files are joined, not merged by path.';
     return [
-      placed(
+      nodeFinding(
         node,
         { severity: path === CONTAINERD_PART ? 'error' : 'warning', rule: 'duplicate-file', message, hint },
         where,
@@ -76,10 +76,10 @@ const CONTAINERD_PART = '/etc/cri/conf.d/20-customization.part';
 const WHOLE_CONTAINERD = ['/etc/cri/containerd.toml', '/etc/cri/conf.d/cri.toml'];
 
 /** Mirrors the checks of `WriteUserFiles` in Talos' boot sequence. */
-function checkTaken(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
+function checkWritable(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
   return files.flatMap(({ path, op, where }) => {
-    const problem = operationProblem(node, path, op) ?? placeProblem(node, path, op) ?? containerdProblem(node, path);
-    return problem === undefined ? [] : [placed(node, problem, where)];
+    const problem = operationProblem(node, path, op) ?? pathProblem(node, path, op) ?? containerdProblem(node, path);
+    return problem === undefined ? [] : [nodeFinding(node, problem, where)];
   });
 }
 
@@ -93,7 +93,7 @@ function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | 
   };
 }
 
-function placeProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
+function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
   const isTaken = /^\/*(var|etc\/kubernetes\/manifests)\//.test(path) || path === CONTAINERD_PART;
   if (op !== 'create' || isTaken) return undefined;
   return {
@@ -112,6 +112,6 @@ function containerdProblem(node: NodeSpec, path: string): Problem | undefined {
   };
 }
 
-function placed(node: NodeSpec, problem: Problem, where: SourcePosition | undefined): Finding {
+function nodeFinding(node: NodeSpec, problem: Problem, where: SourcePosition | undefined): Finding {
   return { ...problem, node: node.name, ...(where && { where }) };
 }

@@ -13,7 +13,7 @@ import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts'
 import type { Path } from '../tree.ts';
 import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
-import { hasPlatformNetwork, linkPlace } from './node-network.ts';
+import { hasPlatformNetwork, linkSourcePosition } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
 import { findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
 
@@ -50,7 +50,7 @@ function atLink(
   link: EffectiveLink,
   problem: Omit<Finding, 'where' | 'frame' | 'node'>,
 ): Finding {
-  const where = linkPlace(cluster, node, link);
+  const where = linkSourcePosition(cluster, node, link);
   return { ...problem, node: node.name, ...(where && { where }) };
 }
 

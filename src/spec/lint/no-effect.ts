@@ -11,18 +11,29 @@ import { findingAt, type LintRule } from './rule.ts';
 export const noEffectRule: LintRule = {
   name: 'no key is left without an effect by another',
   check: (cluster) => [
-    ...cluster.nodes.flatMap((node) => told(cluster, ['nodes', node.name], idleKeysOf(cluster, node), node.name)),
-    ...told(cluster, [], [...withoutRepository(cluster), ...afterVolumes(cluster), ...besideChartAddress(cluster)]),
+    ...cluster.nodes.flatMap((node) =>
+      noEffectFindings(cluster, ['nodes', node.name], ineffectiveKeys(cluster, node), node.name),
+    ),
+    ...noEffectFindings(
+      cluster,
+      [],
+      [...withoutRepository(cluster), ...afterVolumes(cluster), ...besideChartAddress(cluster)],
+    ),
   ],
 };
 
-interface Idle {
+interface IneffectiveKeys {
   /** Only the paths that the file sets are reported. */
   readonly paths: readonly Path[];
   readonly why: string;
 }
 
-function told(cluster: Cluster, under: Path, idle: readonly Idle[], node?: string): readonly Finding[] {
+function noEffectFindings(
+  cluster: Cluster,
+  under: Path,
+  idle: readonly IneffectiveKeys[],
+  node?: string,
+): readonly Finding[] {
   return idle.flatMap(({ paths, why }) =>
     paths
       .filter((path) => cluster.originOf([...under, ...path]) !== undefined)
@@ -34,8 +45,8 @@ function told(cluster: Cluster, under: Path, idle: readonly Idle[], node?: strin
   );
 }
 
-function idleKeysOf({ network, originOf }: Cluster, node: NodeSpec): readonly Idle[] {
-  const idle: Idle[] = [];
+function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readonly IneffectiveKeys[] {
+  const idle: IneffectiveKeys[] = [];
   if (node.address.kind !== 'static' && node.gateway !== network.gateway)
     idle.push({ paths: [['gateway']], why: 'only a static `address` gets a route from it' });
   if (node.hasUnmanagedLinks === true) {
@@ -55,7 +66,7 @@ function idleKeysOf({ network, originOf }: Cluster, node: NodeSpec): readonly Id
   return idle;
 }
 
-function withoutRepository(cluster: Cluster): readonly Idle[] {
+function withoutRepository(cluster: Cluster): readonly IneffectiveKeys[] {
   return Object.entries(gitOpsOf(cluster))
     .filter(([, { repo, checkout }]) => repo === undefined && checkout === undefined)
     .map(([tool]) => ({
@@ -64,7 +75,7 @@ function withoutRepository(cluster: Cluster): readonly Idle[] {
     }));
 }
 
-function besideChartAddress(cluster: Cluster): readonly Idle[] {
+function besideChartAddress(cluster: Cluster): readonly IneffectiveKeys[] {
   const { cni } = cluster.network;
   const mirrors = [
     { key: ['network', 'cni', 'cilium'], mirror: cni.kind === 'none' ? cni.install?.mirror : undefined },
@@ -75,7 +86,7 @@ function besideChartAddress(cluster: Cluster): readonly Idle[] {
     .map(({ key }) => ({ paths: [[...key, 'repository']], why: '`chart` is a path or a URL' }));
 }
 
-function afterVolumes({ features, nodes }: Cluster): readonly Idle[] {
+function afterVolumes({ features, nodes }: Cluster): readonly IneffectiveKeys[] {
   return features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
     const isVolume = nodes.some(({ volumes }) => volumes.some(({ name }) => name === feature.options['after']));

@@ -8,7 +8,7 @@ import { wantedIp } from '../model.ts';
 import { linkForm } from '../network/link-forms.ts';
 import type { PatchDocument } from '../patch-facts.ts';
 import type { LintedCluster } from './rule.ts';
-import { placeOf } from './rule.ts';
+import { firstSourcePosition } from './rule.ts';
 
 /** Nodes also get addresses and routes from the platform. On bare metal that is META or a kernel argument, which `unmanaged` allows for. */
 export function hasPlatformNetwork({ platform, hasUnmanagedLinks }: NodeSpec): boolean {
@@ -27,12 +27,18 @@ export function primaryLink(node: NodeSpec, links: readonly EffectiveLink[]): Ef
 }
 
 /** The source position of a link: the last patch that configures it, else its `links` entry, else the node's address. */
-export function linkPlace(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): SourcePosition | undefined {
+export function linkSourcePosition(
+  cluster: LintedCluster,
+  node: NodeSpec,
+  link: EffectiveLink,
+): SourcePosition | undefined {
   const patched = cluster
     .patchesOf(node)
     .documents.flatMap((document) => entriesOf(document, link).map(({ path }) => document.place(path)));
   const listed = ownLinks(node, link).map((index) => ['nodes', node.name, 'links', index]);
-  return patched.at(-1) ?? placeOf(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name]);
+  return (
+    patched.at(-1) ?? firstSourcePosition(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name])
+  );
 }
 
 /** The positions of the link's entries under `links`. */

@@ -1,6 +1,6 @@
 /** Reports features that Ichor installs only partly. */
 import { plural } from '../../base/plural.ts';
-import { installWants } from '../../catalog/features/addon.ts';
+import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { findFeature } from '../../catalog/features/features.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -12,7 +12,7 @@ export const notActedOnRule: LintRule = { name: 'keys that have no effect yet', 
 /** Parts of a feature outside of image and machine config. */
 function checkFeatures(cluster: Cluster): readonly Finding[] {
   const names = cluster.features.flatMap(({ name, options }) => {
-    if (installWants(options) !== undefined) return [];
+    if (addonInstallOptions(options) !== undefined) return [];
     const lookup = findFeature(name);
     if (lookup.kind === 'unknown') return [];
     const { inCluster, notDone = [] } = lookup.definition;

@@ -9,7 +9,7 @@ import type { Finding } from '../finding.ts';
 import { canonicalIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { PRIMARY_ALIAS } from '../network/wanted-links.ts';
-import { linkPlace } from './node-network.ts';
+import { linkSourcePosition } from './node-network.ts';
 import type { LintedCluster } from './rule.ts';
 
 export function checkOverridden(
@@ -17,7 +17,11 @@ export function checkOverridden(
   node: NodeSpec,
   { links }: EffectiveConfig,
 ): readonly Finding[] {
-  return [...ofAddress(cluster, node, links), ...withoutLink(cluster, node, links), ...ofMtu(cluster, node, links)];
+  return [
+    ...checkAddressOverride(cluster, node, links),
+    ...withoutLink(cluster, node, links),
+    ...checkMtuOverride(cluster, node, links),
+  ];
 }
 
 export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Write this into the patch that has the network of the node, or take both out.`;
@@ -34,7 +38,7 @@ function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly Eff
   return [{ ...overriddenAt(cluster, node, link), message, hint: WITHOUT_PRIMARY }];
 }
 
-function ofMtu(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
+function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
   return node.links.flatMap(({ mac, mtu }) => {
     const link = links.find(({ selector }) => selector.kind === 'mac' && selector.mac === mac?.toLowerCase());
     if (mtu === undefined || link === undefined || link.mtu === mtu) return [];
@@ -44,12 +48,16 @@ function ofMtu(cluster: LintedCluster, node: NodeSpec, links: readonly Effective
 }
 
 function overriddenAt(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
-  const where = linkPlace(cluster, node, link);
+  const where = linkSourcePosition(cluster, node, link);
   const hint = 'Write the same value into the patch, or take the link out of the patches.';
   return { ...byRule('overridden-by-patch'), hint, node: node.name, ...(where && { where }) };
 }
 
-function ofAddress(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
+function checkAddressOverride(
+  cluster: LintedCluster,
+  node: NodeSpec,
+  links: readonly EffectiveLink[],
+): readonly Finding[] {
   const { address } = node;
   if (address.kind !== 'static') return [];
   const own = links.find(({ addresses }) => addresses.some((cidr) => isSame(ipOf(cidr), address.ip)));

@@ -2,7 +2,7 @@
 import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { DEVICE_KINDS, startsItself, type Device, type DeviceKind, type PowerSpec } from '../power.ts';
+import { DEVICE_KINDS, canPowerOnUnattended, type Device, type DeviceKind, type PowerSpec } from '../power.ts';
 import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
 
 export const powerRule: LintRule = { name: 'power control reaches the right machine', check };
@@ -20,7 +20,7 @@ function check(cluster: LintedCluster): readonly Finding[] {
       const device = power[kind];
       return device === undefined
         ? []
-        : [...deviceProblems(name, kind, device), ...sharing(owners, name, kind, device)];
+        : [...deviceProblems(name, kind, device), ...sharedDeviceProblems(owners, name, kind, device)];
     });
     return [...problems, ...nodeProblems(node, power)].map(({ path, ...problem }) =>
       findingAt(cluster, { ...problem, node: name }, ['nodes', name, 'power', ...path], ['nodes', name, 'power']),
@@ -64,7 +64,12 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
 }
 
 /** Detects nodes that share a power device. An outlet cannot identify the machine plugged into it. */
-function sharing(owners: Map<string, string>, node: string, kind: DeviceKind, device: Device): readonly PowerProblem[] {
+function sharedDeviceProblems(
+  owners: Map<string, string>,
+  node: string,
+  kind: DeviceKind,
+  device: Device,
+): readonly PowerProblem[] {
   const isPlug = 'outlet' in device;
   const key = [kind, device.host, device.port, isPlug ? device.outlet : kind === 'redfish' && device.system].join(' ');
   const owner = owners.get(key);
@@ -91,7 +96,7 @@ function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly 
       message: `\`${name}\` has Wake-on-LAN, but no \`mac\` to send it to`,
       hint: 'Write the MAC address of its wired port.',
     });
-  if ((power.shelly ?? power.tasmota) !== undefined && !startsItself(power))
+  if ((power.shelly ?? power.tasmota) !== undefined && !canPowerOnUnattended(power))
     found.push({
       ...byRule('power-stays-off'),
       path: [power.shelly === undefined ? 'tasmota' : 'shelly'],

@@ -251,7 +251,7 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
 const NODE_MASKS = { ipv4: 24, ipv6: 64 };
 
 /** The controller manager exits if the node mask is more than 16 bits longer than the IPv6 pod range's prefix. */
-const MOST_NODE_BITS = 16;
+const MAX_NODE_MASK_BITS = 16;
 
 /** The controller manager gives each node a /24 (IPv6: /64) of the pod range; a node that gets none stays NotReady. */
 function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
@@ -266,13 +266,13 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
     const mask = kubernetes.nodeMask[family] ?? NODE_MASKS[family];
     const bits = mask - range.prefix;
     const room = bits < 0 ? 0 : 2 ** bits;
-    const isWide = family === 'ipv6' && bits > MOST_NODE_BITS;
+    const isWide = family === 'ipv6' && bits > MAX_NODE_MASK_BITS;
     if (room >= cluster.nodes.length && !isWide) return [];
     const message = isWide
-      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager takes at most ${MOST_NODE_BITS} bits between the two, and never starts`
+      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager takes at most ${MAX_NODE_MASK_BITS} bits between the two, and never starts`
       : `the pod range ${cidr} has room for ${room} nodes of a /${mask} each, and there are ${cluster.nodes.length}: the others would get none, and never be Ready with a CNI that uses it`;
     const hint = isWide
-      ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MOST_NODE_BITS })}.`
+      ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
       : 'Take a wider range, or narrower slices by `node-cidr-mask-size` of the controller manager.';
     // A CNI with its own IPAM ignores the pod CIDR that Kubernetes assigns to a node.
     const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';

@@ -120,7 +120,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
 
 export function lintCluster(cluster: Cluster): readonly Finding[] {
   const linted = prepared(cluster);
-  return toldOnce(
+  return deduplicateAcrossNodes(
     markAccepted(
       cluster,
       LINT_RULES.flatMap((rule) => rule.check(linted)),
@@ -134,7 +134,7 @@ export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, Effec
   const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
     .filter((one) => !isAboutSample(one))
     .map((one) => allowingForUnknown(one, configs));
-  return toldOnce(markAccepted(cluster, findings));
+  return deduplicateAcrossNodes(markAccepted(cluster, findings));
 }
 
 /** Rules that object to something missing, which a document of an unknown kind may supply. */
@@ -160,7 +160,7 @@ function allowingForUnknown(finding: Finding, configs: ReadonlyMap<string, Effec
  * Deduplicates findings from class or cluster patches, which repeat on every node. For each rule and position, it keeps all findings of the
  * first node, and those of a later node only if they are more severe.
  */
-function toldOnce(findings: readonly Finding[]): readonly Finding[] {
+function deduplicateAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
   const told = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();
   return findings.filter(({ rule, severity, where, node, accepted }) => {
     // A warning that is accepted for one node must not hide that of the next.

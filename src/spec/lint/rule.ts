@@ -41,11 +41,11 @@ export interface Problem {
 
 /** A finding at the first of the paths that the file sets. */
 export function findingAt(cluster: Cluster, problem: Problem, ...paths: readonly Path[]): Finding {
-  const where = placeOf(cluster, ...paths);
+  const where = firstSourcePosition(cluster, ...paths);
   return { ...problem, ...(where && { where }) };
 }
 
-export function placeOf(cluster: Cluster, ...paths: readonly Path[]): SourcePosition | undefined {
+export function firstSourcePosition(cluster: Cluster, ...paths: readonly Path[]): SourcePosition | undefined {
   for (const path of paths) {
     const where = cluster.originOf(path)?.where;
     if (where !== undefined) return where;
@@ -63,12 +63,12 @@ export interface ConfigOrigin {
 }
 
 export function findingIn(cluster: LintedCluster, problem: Problem, origin: ConfigOrigin): Finding {
-  const where = patchPlace(cluster, origin.node, origin.config) ?? placeOf(cluster, ...origin.spec);
+  const where = patchPosition(cluster, origin.node, origin.config) ?? firstSourcePosition(cluster, ...origin.spec);
   return { ...problem, ...(where && { where }) };
 }
 
 /** The source position in the node's last patch that sets one of the paths. */
-function patchPlace(cluster: LintedCluster, node: NodeSpec, paths: readonly Path[]): SourcePosition | undefined {
+function patchPosition(cluster: LintedCluster, node: NodeSpec, paths: readonly Path[]): SourcePosition | undefined {
   for (const document of cluster.patchesOf(node).documents.toReversed()) {
     const path = paths.find((one) => holds(document.value, one));
     if (path !== undefined) return document.place(path);
@@ -77,7 +77,7 @@ function patchPlace(cluster: LintedCluster, node: NodeSpec, paths: readonly Path
 }
 
 /** The source position of the first of `paths` that a patch sets in this document. The last such patch wins. */
-export function documentPlace(
+export function documentPosition(
   cluster: LintedCluster,
   node: NodeSpec,
   { kind, name }: { readonly kind: string; readonly name?: string },

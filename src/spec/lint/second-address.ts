@@ -6,7 +6,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { parseIp, passes } from '../ip.ts';
+import { parseIp, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
@@ -41,10 +41,10 @@ export function otherAddressProblem(
   const own = wantedIp(node);
   if (own === undefined) return undefined;
   const isPinned = 'node-ip' in config.kubernetes.parts.kubelet.args;
-  const kubelet = isPinned ? undefined : takenInstead(own, offered.kubelet, config.nodeSubnets);
+  const kubelet = isPinned ? undefined : lowerAllowedAddress(own, offered.kubelet, config.nodeSubnets);
   // With subnets, etcd announces every address in them.
   const choosesOne = node.role === 'controlplane' && config.etcdSubnets.length === 0;
-  const etcd = choosesOne ? takenInstead(own, offered.etcd, []) : undefined;
+  const etcd = choosesOne ? lowerAllowedAddress(own, offered.etcd, []) : undefined;
   if (kubelet === undefined && etcd === undefined) return undefined;
   const uses = [
     ...(kubelet === undefined
@@ -60,8 +60,12 @@ export function otherAddressProblem(
   };
 }
 
-function takenInstead(own: string, addresses: readonly string[], subnets: readonly string[]): string | undefined {
-  const isAllowed = (ip: string): boolean => subnets.length === 0 || passes(ip, subnets);
+function lowerAllowedAddress(
+  own: string,
+  addresses: readonly string[],
+  subnets: readonly string[],
+): string | undefined {
+  const isAllowed = (ip: string): boolean => subnets.length === 0 || passesSubnetFilter(ip, subnets);
   if (!isAllowed(own)) return undefined;
   const ownKey = orderKey(own);
   const rivals = addresses.filter(

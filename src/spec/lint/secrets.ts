@@ -1,5 +1,5 @@
 /** Secrets must be references in the file; a secret as text is an error, and is never shown. */
-import { installWants } from '../../catalog/features/addon.ts';
+import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import type { Finding } from '../finding.ts';
@@ -43,7 +43,7 @@ function withoutValues({ install, ...others }: Feature['options']): Feature['opt
 }
 
 function textSecrets(cluster: LintedCluster, value: unknown, path: Path): readonly Finding[] {
-  if (typeof value === 'string') return formedSecrets(cluster, value, path);
+  if (typeof value === 'string') return embeddedSecretFindings(cluster, value, path);
   if (Array.isArray(value)) return value.flatMap((item, index) => textSecrets(cluster, item, [...path, index]));
   if (!isRecord(value) || parseSecretReference(value, cluster.file) !== undefined) return [];
   return Object.entries(value).flatMap(([key, item]) => {
@@ -72,19 +72,19 @@ function checkAddresses(cluster: LintedCluster): readonly Finding[] {
   ];
   return [
     ...(cluster.gates ?? []).flatMap((gate) =>
-      'http' in gate ? formedSecrets(cluster, gate.http, ['gates', gate.name, 'http']) : [],
+      'http' in gate ? embeddedSecretFindings(cluster, gate.http, ['gates', gate.name, 'http']) : [],
     ),
-    ...ofCni.flatMap((address) => formedSecrets(cluster, address, ['network', 'cni'])),
+    ...ofCni.flatMap((address) => embeddedSecretFindings(cluster, address, ['network', 'cni'])),
     ...cluster.nodes.flatMap(({ name, boot, image }) => [
-      ...formedSecrets(cluster, boot.server ?? '', ['nodes', name, 'boot', 'server']),
+      ...embeddedSecretFindings(cluster, boot.server ?? '', ['nodes', name, 'boot', 'server']),
       ...image.kernelArgs.flatMap((argument, index) =>
-        formedSecrets(cluster, argument, ['nodes', name, 'image', 'kernelArgs', index]),
+        embeddedSecretFindings(cluster, argument, ['nodes', name, 'image', 'kernelArgs', index]),
       ),
     ]),
   ];
 }
 
-function formedSecrets(cluster: LintedCluster, text: string, path: Path): readonly Finding[] {
+function embeddedSecretFindings(cluster: LintedCluster, text: string, path: Path): readonly Finding[] {
   const [secret] = secretsByForm(text);
   if (secret === undefined) return [];
   const message = `${secret.what} is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
@@ -131,7 +131,10 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
     [['gitops', 'argocd', 'values'], gitOpsOf(cluster).argocd?.values],
     ...cluster.features.map(
       (feature) =>
-        [[...placeIn(cluster, feature), 'install', 'values'], installWants(feature.options)?.values] as const,
+        [
+          [...featurePath(cluster, feature), 'install', 'values'],
+          addonInstallOptions(feature.options)?.values,
+        ] as const,
     ),
   ];
   const hint = 'Keep it in a Secret of the cluster, and name that one in the values.';
@@ -148,7 +151,7 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
 }
 
 /** The feature's path in the file. A feature may be set only on classes or nodes. */
-function placeIn(cluster: LintedCluster, { name, ofNodes = {} }: Feature): Path {
+function featurePath(cluster: LintedCluster, { name, ofNodes = {} }: Feature): Path {
   const [node] = Object.keys(ofNodes);
   const own = ['features', name];
   return node === undefined || cluster.originOf(own) !== undefined ? own : ['nodes', node, ...own];

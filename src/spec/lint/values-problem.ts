@@ -6,7 +6,7 @@ import { isInside, overlaps, parseCidr } from '../ip.ts';
 import { wantedIp } from '../model.ts';
 import type { ConfiguredCluster, Problem } from './rule.ts';
 
-export interface ValuesScene {
+export interface ValuesContext {
   readonly cluster: ConfiguredCluster;
   /** The settings of the first control plane, with its patches. */
   readonly kubernetes: EffectiveKubernetes;
@@ -33,7 +33,7 @@ export function leavesOf(values: Fields, prefix = ''): readonly (readonly [strin
 
 /** Reports a pool of pod addresses that contains a node or overlaps the service range. */
 export function poolProblems(
-  { cluster, kubernetes }: ValuesScene,
+  { cluster, kubernetes }: ValuesContext,
   value: string,
   pools: readonly string[],
 ): readonly ValuesProblem[] {

@@ -33,7 +33,9 @@ function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
     message: `Talos ${node.talos}: with workload isolation, which new nodes get, containerd restarts for 1 to 3 minutes at each boot`,
     hint: `Use v1.14.2 or later, such as ${recommendedRelease('1.14')}.`,
   } as const;
-  return [findingAt(cluster, { ...problem, ...whose(cluster, node) }, ['nodes', node.name, 'talos'], ['talos'])];
+  return [
+    findingAt(cluster, { ...problem, ...nodeIfOverridden(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']),
+  ];
 }
 
 /** The first node for each distinct key, so that a version problem is reported once. */
@@ -48,7 +50,7 @@ function checkKubernetes(cluster: LintedCluster): readonly Finding[] {
     lintKubernetes(node.talos, node.kubernetes).map(({ severity, rule, message, hint }) =>
       findingAt(
         cluster,
-        { severity, rule, message, ...(hint !== undefined && { hint }), ...whose(cluster, node) },
+        { severity, rule, message, ...(hint !== undefined && { hint }), ...nodeIfOverridden(cluster, node) },
         ['nodes', node.name, 'kubernetes'],
         ['kubernetes'],
       ),
@@ -59,7 +61,7 @@ function checkKubernetes(cluster: LintedCluster): readonly Finding[] {
 function checkTalos(cluster: LintedCluster): readonly Finding[] {
   return distinct(cluster, (node) => node.talos).flatMap((node) => {
     const at = (problem: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>): Finding =>
-      findingAt(cluster, { ...problem, ...whose(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']);
+      findingAt(cluster, { ...problem, ...nodeIfOverridden(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']);
     const old = isAtLeastMinor(node.talos, OLDEST.minor)
       ? []
       : [
@@ -91,12 +93,12 @@ function uses({ features, nodes }: LintedCluster, setting: RegExp): boolean {
   );
 }
 
-function whose(cluster: LintedCluster, node: NodeSpec): { readonly node?: string } {
+function nodeIfOverridden(cluster: LintedCluster, node: NodeSpec): { readonly node?: string } {
   return node.talos === cluster.talos && node.kubernetes === cluster.kubernetes ? {} : { node: node.name };
 }
 
 /** The number of minors that a kubelet may lag behind the API server (Kubernetes version skew policy). */
-const MOST_BEHIND = 3;
+const MAX_KUBELET_SKEW = 3;
 
 function checkSkew(cluster: LintedCluster): readonly Finding[] {
   const planes = controlPlanes(cluster).map(({ kubernetes }) => kubernetes);
@@ -116,8 +118,8 @@ function checkSkew(cluster: LintedCluster): readonly Finding[] {
         ),
       ];
     const behind = parseVersion(newest).minor - parseVersion(node.kubernetes).minor;
-    if (behind <= MOST_BEHIND) return [];
-    const why = `${behind} minors behind the control plane's ${newest}: Kubernetes supports kubelets that are up to ${MOST_BEHIND} older`;
+    if (behind <= MAX_KUBELET_SKEW) return [];
+    const why = `${behind} minors behind the control plane's ${newest}: Kubernetes supports kubelets that are up to ${MAX_KUBELET_SKEW} older`;
     return [at('warning', 'kubelet-behind', why)];
   });
 }

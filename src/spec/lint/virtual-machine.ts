@@ -8,8 +8,11 @@ import { findingAt, type LintedCluster, type LintRule, type Problem } from './ru
 import { checkCards } from './vm-cards.ts';
 
 export const virtualMachineRules: readonly LintRule[] = [
-  { name: 'it is clear who makes each virtual machine', check: checkMakers },
-  { name: 'the settings to make a virtual machine are complete', check: (cluster) => checkEach(cluster, checkMaking) },
+  { name: 'it is clear who makes each virtual machine', check: checkUnmanagedVms },
+  {
+    name: 'the settings to make a virtual machine are complete',
+    check: (cluster) => checkEach(cluster, checkVmSettings),
+  },
   { name: 'Talos runs on the hardware of the virtual machines', check: (cluster) => checkEach(cluster, checkHardware) },
   {
     name: 'the network cards of the virtual machines fit their links',
@@ -64,7 +67,7 @@ function checkEach(
 }
 
 /** Tells the user that Ichor will not create these VMs. Only a notice, since they may be created with Terraform or by hand. */
-function checkMakers(cluster: LintedCluster): readonly Finding[] {
+function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
   const left = cluster.nodes.filter(({ proxmox }) => proxmox !== undefined && proxmox.api === undefined);
   const [first] = left;
   if (first === undefined) return [];
@@ -81,12 +84,12 @@ function checkMakers(cluster: LintedCluster): readonly Finding[] {
   ];
 }
 
-const CURES = {
+const IGNORED_KEY_HINTS = {
   disks: 'A disk has `size`, and may have `name`, `storage` and `backup`.',
   hostpci: 'Create a resource mapping in Proxmox (Datacenter > Resource Mappings), and write its name here.',
 } as const;
 
-function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly VmProblem[] {
+function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly VmProblem[] {
   if (vm.api === undefined) return [];
   const found: VmProblem[] = [];
   const needed = { vmid: vm.vmid, node: vm.host, memory: vm.memoryBytes, disk: vm.diskBytes, token: vm.api.token };
@@ -127,7 +130,7 @@ function checkMaking(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster)
       key,
       ...byRule('not-acted-on'),
       message: `\`proxmox.${key}\` of \`${node.name}\`: ${why}`,
-      hint: CURES[key],
+      hint: IGNORED_KEY_HINTS[key],
     });
   return found;
 }

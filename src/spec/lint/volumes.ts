@@ -9,9 +9,9 @@ import { declaredVolumes, type DeclaredVolume } from '../node-volumes.ts';
 import type { Path } from '../tree.ts';
 import { isNvmeOnly, kernelNameIn, neverMatches } from './disk-choice.ts';
 import {
-  documentPlace,
+  documentPosition,
   findingAt,
-  placeOf,
+  firstSourcePosition,
   type ConfigRule,
   type ConfiguredCluster,
   type LintedCluster,
@@ -53,14 +53,14 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   return config.volumes.flatMap((volume) => {
     const problem =
       onNvme(cluster, node, volume) ??
-      byName(node, volume) ??
-      byNothing(node, volume) ??
+      kernelNameProblem(node, volume) ??
+      neverMatchesProblem(node, volume) ??
       withoutRoom(node, volume, config);
-    return problem === undefined ? [] : [placed(cluster, node, volume, problem)];
+    return problem === undefined ? [] : [volumeFinding(cluster, node, volume, problem)];
   });
 }
 
-function placed(
+function volumeFinding(
   cluster: ConfiguredCluster,
   node: NodeSpec,
   { kind, name }: EffectiveVolume,
@@ -69,13 +69,13 @@ function placed(
   const inPatch: readonly Path[] = [['provisioning', 'diskSelector', 'match'], []];
   const path = ['nodes', node.name, 'volumes', name];
   const where =
-    documentPlace(cluster, node, { kind, name }, inPatch) ??
-    placeOf(cluster, [...path, 'disk', 'match'], [...path, 'disk'], path, ['nodes', node.name]);
+    documentPosition(cluster, node, { kind, name }, inPatch) ??
+    firstSourcePosition(cluster, [...path, 'disk', 'match'], [...path, 'disk'], path, ['nodes', node.name]);
   return { ...problem, node: node.name, ...(where && { where }) };
 }
 
 /** NVMe numbers change between boots. A volume selected this way has ended up on a Ceph OSD's disk. */
-function byName(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
+function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
   const device = match === undefined ? undefined : kernelNameIn({ expression: match });
   // The only disk of a VM always has the same name.
   if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
@@ -95,7 +95,7 @@ function onNvme(cluster: ConfiguredCluster, node: NodeSpec, { name, match }: Eff
   };
 }
 
-function byNothing(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
+function neverMatchesProblem(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
   const never = match === undefined ? undefined : neverMatches({ expression: match });
   if (never === undefined) return undefined;
   return {
@@ -128,13 +128,13 @@ function hasBudget({ proxmox }: NodeSpec): boolean {
 function takesSystemDisk(match = '', { install }: EffectiveConfig): boolean {
   if (/\|\||\?/.test(match)) return false;
   if (/(?<!!\s*)\bsystem_disk\b(?!\s*==\s*false)/.test(match)) return true;
-  return marksOf(match).some((mark) => installMarks(install).includes(mark));
+  return diskIdentifiers(match).some((mark) => installDiskIdentifiers(install).includes(mark));
 }
 
-function installMarks(install: EffectiveConfig['install']): readonly string[] {
+function installDiskIdentifiers(install: EffectiveConfig['install']): readonly string[] {
   switch (install.kind) {
     case 'expression':
-      return marksOf(install.match);
+      return diskIdentifiers(install.match);
     case 'path':
       return [install.path];
     case 'selector':
@@ -145,7 +145,7 @@ function installMarks(install: EffectiveConfig['install']): readonly string[] {
 }
 
 /** Properties that identify one disk. */
-function marksOf(expression: string): readonly string[] {
+function diskIdentifiers(expression: string): readonly string[] {
   const found = expression.matchAll(
     /(?<!!\s*)disk\.(?:serial|wwid|uuid|dev_path)\s*==\s*["']([^"']+)["']|["']([^"']+)["']\s+in\s+disk\.symlinks/g,
   );

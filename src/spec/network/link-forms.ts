@@ -7,13 +7,13 @@ import { parseCidr, parseIp } from '../ip.ts';
 import type { Link } from '../model.ts';
 import { isRecord, listAt, textsAt, valueAt } from '../patch-facts.ts';
 
-export type Words = Readonly<Record<string, unknown>>;
+export type LinkFields = Readonly<Record<string, unknown>>;
 
 /** How a link of the machine is found. */
 export type LinkChoice =
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'mac'; readonly mac: string }
-  | { readonly kind: 'selector'; readonly selector: Words };
+  | { readonly kind: 'selector'; readonly selector: LinkFields };
 
 export type LinkType = 'physical' | 'bond' | 'bridge' | 'dummy' | 'wireguard';
 
@@ -21,13 +21,13 @@ export interface WantedRoute {
   /** Absent for the default route. */
   readonly destination?: string;
   readonly gateway?: string;
-  readonly rest: Words;
+  readonly rest: LinkFields;
 }
 
 export interface WantedVip {
   readonly ip: string;
   /** Additional settings of a cloud VIP, in v1alpha1 format. */
-  readonly rest: Words;
+  readonly rest: LinkFields;
 }
 
 /** Settings that links and VLANs have in common. */
@@ -37,11 +37,11 @@ export interface Addressing {
   readonly routes: readonly WantedRoute[];
   /** Undefined if the file does not set it. */
   readonly dhcp?: boolean;
-  readonly dhcpOptions: Words;
+  readonly dhcpOptions: LinkFields;
   readonly mtu?: number;
   readonly vips: readonly WantedVip[];
   /** Other keys, passed through unchanged. */
-  readonly rest: Words;
+  readonly rest: LinkFields;
 }
 
 export interface VlanForm extends Addressing {
@@ -56,7 +56,7 @@ export interface LinkForm extends Addressing {
   /** The link's name in the cluster file, even if it is selected by MAC or selector. */
   readonly ownName?: string;
   /** The bond or bridge options without the ports, or the WireGuard settings. */
-  readonly options: Words;
+  readonly options: LinkFields;
   readonly ports: readonly LinkChoice[];
   /** The bridge named in this link's `bridgePort`. */
   readonly master?: string;
@@ -121,7 +121,7 @@ function choiceOf(link: Link, type: LinkType): LinkChoice {
 
 const MAC = /^[0-9a-fA-F]{2}([:-][0-9a-fA-F]{2}){5}$/;
 
-function portsOf(group: Words): readonly LinkChoice[] {
+function portsOf(group: LinkFields): readonly LinkChoice[] {
   const named = [...textsAt(group, 'interfaces'), ...textsAt(group, 'links')].map((text): LinkChoice =>
     MAC.test(text) ? { kind: 'mac', mac: text.toLowerCase().replaceAll('-', ':') } : { kind: 'name', name: text },
   );
@@ -135,19 +135,19 @@ function portsOf(group: Words): readonly LinkChoice[] {
 }
 
 /** The MAC of a selector that has no other condition. */
-export function exactMac(selector: Words): string | undefined {
+export function exactMac(selector: LinkFields): string | undefined {
   const { hardwareAddr, permanentAddr, physical, ...others } = selector;
   const mac = permanentAddr ?? hardwareAddr;
   const isAlone = Object.keys(others).length === 0 && physical !== false;
   return isAlone && typeof mac === 'string' && MAC.test(mac) ? mac.toLowerCase().replaceAll('-', ':') : undefined;
 }
 
-function vlanForm(words: Words): VlanForm {
+function vlanForm(words: LinkFields): VlanForm {
   const { vlanId, vlanID, name, ...rest } = words;
   return { ...addressing(rest), id: vlanID ?? vlanId, ...(typeof name === 'string' && { name }) };
 }
 
-function addressing(words: Words): Addressing {
+function addressing(words: LinkFields): Addressing {
   const { addresses, cidr, routes, dhcp, dhcpOptions, mtu, vip, ...rest } = words;
   const options = isRecord(dhcpOptions) ? dhcpOptions : {};
   // DHCP is off if both IP families are disabled.
@@ -177,7 +177,7 @@ function withLength(address: string): string {
   return ip === undefined ? address : `${address}/${ip.kind() === 'ipv6' ? 128 : 32}`;
 }
 
-function routeForm(words: Words): WantedRoute {
+function routeForm(words: LinkFields): WantedRoute {
   const { network, destination = network, gateway, ...rest } = words;
   const target = typeof destination === 'string' && !isDefaultDestination(destination) ? destination : undefined;
   return {

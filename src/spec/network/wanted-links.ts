@@ -54,7 +54,7 @@ export function wantedLinks(node: NodeSpec, vip: string | undefined): readonly W
 
 function findLinks(node: NodeSpec, vip: string | undefined): readonly WantedLink[] {
   const written = node.links.map(linkForm);
-  const place = primaryPlace(node, written);
+  const place = locatePrimaryLink(node, written);
   const listed = written.map((form, index): LinkForm =>
     place.link === index && place.mac !== undefined ? { ...form, choice: { kind: 'mac', mac: place.mac } } : form,
   );
@@ -95,11 +95,11 @@ export function isTalosDefault(links: readonly WantedLink[]): boolean {
   return only?.isAnyPhysical === true && others.length === 0 && only.dhcp && only.vips.length === 0;
 }
 
-type PrimaryPlace =
+type PrimaryLinkLocation =
   | { readonly link: number; readonly vlan?: number; readonly mac?: string }
   | { readonly link: undefined; readonly form: LinkForm };
 
-function primaryPlace(node: NodeSpec, forms: readonly LinkForm[]): PrimaryPlace {
+function locatePrimaryLink(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation {
   const mac = node.identity.macs[0]?.toLowerCase();
   if (node.link !== undefined) {
     return byName(node.link, forms) ?? { link: undefined, form: bare({ kind: 'name', name: node.link }) };
@@ -121,7 +121,7 @@ function primaryPlace(node: NodeSpec, forms: readonly LinkForm[]): PrimaryPlace 
   return physical >= 0 ? { link: physical, mac } : { link: undefined, form: bare({ kind: 'mac', mac }) };
 }
 
-function byName(name: string, forms: readonly LinkForm[]): PrimaryPlace | undefined {
+function byName(name: string, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const link = forms.findIndex(({ ownName }) => ownName === name);
   if (link >= 0) return { link };
   for (const [index, { ownName, vlans }] of forms.entries()) {
@@ -135,7 +135,7 @@ function byName(name: string, forms: readonly LinkForm[]): PrimaryPlace | undefi
   return undefined;
 }
 
-function byAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryPlace | undefined {
+function byAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const { address } = node;
   if (address.kind !== 'static') return undefined;
   const carries = ({ addresses }: Addressing): boolean => addresses.some((text) => ipOf(text) === address.ip);

@@ -1,6 +1,6 @@
 /** Converts zod issues to findings with a source position, a plain message and a spelling suggestion. */
 import * as z from 'zod';
-import { explainElsewhere, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
+import { explainForeignTerm, explainOnProxmox, extensionsForPackages } from '../../catalog/elsewhere.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { NEWEST } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -8,7 +8,7 @@ import type { Finding } from '../finding.ts';
 import { secretsByForm } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
 import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.ts';
-import { ownWordFor } from './other-words.ts';
+import { equivalentKey } from './other-words.ts';
 
 type Issue = z.core.$ZodIssue;
 
@@ -66,8 +66,8 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   const path = [...parent, key];
   const known = keysAt(context.schema, parent);
   const guess = nearest(key, known);
-  const elsewhere = (parent.at(-1) === 'proxmox' ? explainOnProxmox(key) : undefined) ?? explainElsewhere(key);
-  const own = ownWordFor(key) ?? placeBelow(context, parent, key) ?? placeAtTop(context, parent, key);
+  const elsewhere = (parent.at(-1) === 'proxmox' ? explainOnProxmox(key) : undefined) ?? explainForeignTerm(key);
+  const own = equivalentKey(key) ?? nestedKeyHint(context, parent, key) ?? topLevelKeyHint(context, parent, key);
   const hint =
     elsewhere !== undefined
       ? `${elsewhere.text}${extensionHint(context, path)}`
@@ -86,13 +86,13 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
 }
 
 /** Detects a valid key written one level too high, such as `vip` next to `network`. */
-function placeBelow({ schema }: Context, parent: Path, key: string): string | undefined {
+function nestedKeyHint({ schema }: Context, parent: Path, key: string): string | undefined {
   const above = keysAt(schema, parent).find((name) => keysAt(schema, [...parent, name]).includes(key));
   return above === undefined ? undefined : `\`${above}: {${key}: …}\``;
 }
 
 /** Detects a top-level key written inside another key. */
-function placeAtTop({ schema }: Context, parent: Path, key: string): string | undefined {
+function topLevelKeyHint({ schema }: Context, parent: Path, key: string): string | undefined {
   if (parent.length === 0 || !keysAt(schema, []).includes(key)) return undefined;
   return `a key at the top of the file: \`${key}\``;
 }
@@ -190,7 +190,7 @@ function valueHint(context: Context, path: Path, issue: Issue): { readonly hint?
   const words =
     issue.code === 'invalid_value'
       ? issue.values.filter((word) => typeof word === 'string')
-      : wordsAt(context.schema, path);
+      : allowedValuesAt(context.schema, path);
   if (words.includes('true') || issue.message.includes('true or false'))
     return /^(yes|on|no|off)$/i.test(written)
       ? {
@@ -201,7 +201,7 @@ function valueHint(context: Context, path: Path, issue: Issue): { readonly hint?
   return guess === undefined ? {} : { hint: `Did you mean \`${guess}\`?`, word: guess };
 }
 
-function wordsAt(schema: z.ZodType, path: Path): readonly string[] {
+function allowedValuesAt(schema: z.ZodType, path: Path): readonly string[] {
   return schemasAt(schema, path).flatMap((found) => {
     if (found instanceof z.ZodEnum) return found.options.map(String);
     return found instanceof z.ZodLiteral ? [...found.values].map(String) : [];

@@ -1,6 +1,6 @@
 /** Maps talhelper and Talos keys to their cluster file equivalents. */
 
-const WORDS: Readonly<Record<string, string>> = {
+const EQUIVALENT_KEYS: Readonly<Record<string, string>> = {
   clusterName: '`name`',
   talosVersion: '`talos`',
   kubernetesVersion: '`kubernetes`',
@@ -31,6 +31,6 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** The cluster file equivalent of another tool's key. */
-export function ownWordFor(word: string): string | undefined {
-  return Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
+export function equivalentKey(word: string): string | undefined {
+  return Object.hasOwn(EQUIVALENT_KEYS, word) ? EQUIVALENT_KEYS[word] : undefined;
 }

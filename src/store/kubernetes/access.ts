@@ -2,7 +2,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
-import { whyFile } from '../../base/file-trouble.ts';
+import { describeFileError } from '../../base/file-trouble.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import type { KubernetesCredentials, KubernetesTarget } from '../../kubernetes/port.ts';
@@ -21,7 +21,8 @@ const HINT =
 /** Ignores `$KUBECONFIG`: its context changes with the user's work, and a lock taken in the wrong store protects nothing. */
 export function readAccess(env: Env, cwd: string): StoreAccess {
   const kubeconfig = textField(env, 'ICHOR_STORE_KUBECONFIG');
-  if (kubeconfig !== undefined) return ofKubeconfig(resolve(cwd, kubeconfig), textField(env, 'ICHOR_STORE_CONTEXT'));
+  if (kubeconfig !== undefined)
+    return readKubeconfigAccess(resolve(cwd, kubeconfig), textField(env, 'ICHOR_STORE_CONTEXT'));
   const host = textField(env, 'KUBERNETES_SERVICE_HOST');
   if (host === undefined)
     throw new IchorError('invalid-input', 'the store is in Kubernetes, but no API server is known', { hint: HINT });
@@ -43,7 +44,7 @@ function withTokenFile(credentials: KubernetesCredentials, path: string): Kubern
   };
 }
 
-function ofKubeconfig(path: string, wanted: string | undefined): StoreAccess {
+function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAccess {
   const refuse = (why: string, hint = 'Correct it, or name another one in ICHOR_STORE_KUBECONFIG.'): never => {
     throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
   };
@@ -98,9 +99,13 @@ function read(path: string): string {
   try {
     return readTextFile(path, path);
   } catch (cause) {
-    throw new IchorError('secret-unavailable', `the store cannot be used: ${path} cannot be read: ${whyFile(cause)}`, {
-      hint: HINT,
-      cause,
-    });
+    throw new IchorError(
+      'secret-unavailable',
+      `the store cannot be used: ${path} cannot be read: ${describeFileError(cause)}`,
+      {
+        hint: HINT,
+        cause,
+      },
+    );
   }
 }

@@ -62,7 +62,7 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
   };
 }
 
-const AWAY =
+const UNREACHABLE_HINT =
   'Try again when that API server answers. To repair its own cluster, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
 
 /** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
@@ -72,8 +72,8 @@ function explained(reason: unknown, method: string, namespace: string): unknown 
   const hints: Readonly<Record<string, string>> = {
     'permission-denied': `The account needs the Role that \`ichor export deployment\` writes, in the namespace ${namespace}.`,
     'identity-mismatch': 'Check the server and the certificate authority in the kubeconfig of the store.',
-    unreachable: AWAY,
-    deadline: AWAY,
+    unreachable: UNREACHABLE_HINT,
+    deadline: UNREACHABLE_HINT,
   };
   const hint = isNamespaceMissing ? `Create the namespace ${namespace}, or correct ICHOR_STORE.` : hints[reason.code];
   if (hint === undefined) return reason;

@@ -6,8 +6,8 @@
 import { createHash } from 'node:crypto';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
-import type { Lease, ObjectPlace } from '../../kubernetes/port.ts';
-import type { Division, DivisionNeeds } from '../port.ts';
+import type { Lease, NamespacedName } from '../../kubernetes/port.ts';
+import type { Division, DivisionOptions } from '../port.ts';
 import { processOf, type KubernetesLocks, type LeaseParts } from './locks.ts';
 
 type Leases = ReadonlyMap<string, Lease>;
@@ -17,14 +17,14 @@ const LONGEST_PAUSE_MS = 5_000;
 export class LeaseDivision implements Division {
   readonly #parts: LeaseParts;
   readonly #locks: KubernetesLocks;
-  readonly #needs: DivisionNeeds;
+  readonly #needs: DivisionOptions;
   readonly #own = new Map<string, AbortController>();
   readonly #closed = new AbortController();
   #clusters: readonly string[] = [];
   #isAway = false;
   #running: Promise<void> | undefined;
 
-  constructor(parts: LeaseParts, locks: KubernetesLocks, needs: DivisionNeeds) {
+  constructor(parts: LeaseParts, locks: KubernetesLocks, needs: DivisionOptions) {
     this.#parts = parts;
     this.#locks = locks;
     this.#needs = needs;
@@ -178,7 +178,7 @@ export class LeaseDivision implements Division {
     this.#isAway = true;
   }
 
-  #placeOf(name: string): ObjectPlace {
+  #placeOf(name: string): NamespacedName {
     return { namespace: this.#parts.api.namespace, name };
   }
 }

@@ -11,11 +11,11 @@ import type { LeaseServer } from '../../kubernetes/leases.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 import type { LockAttempt, LockOwner, LockStore } from '../lock.ts';
 import type { StoreApi } from './api.ts';
-import type { Sightings } from './sightings.ts';
+import type { LeaseExpiryTracker } from './sightings.ts';
 
 export interface LeaseParts {
   readonly api: StoreApi;
-  readonly sightings: Sightings;
+  readonly sightings: LeaseExpiryTracker;
   /** A globally unique id of this process. */
   readonly id: string;
   readonly leaseMs: number;

@@ -2,7 +2,7 @@
 import { monotonic, type Clock } from '../../base/system.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 
-export class Sightings {
+export class LeaseExpiryTracker {
   readonly #clock: Clock;
   readonly #seen = new Map<string, { readonly version: string; readonly since: number; readonly isOver: boolean }>();
 

@@ -5,13 +5,13 @@ import { createStoreApi, type StoreApi, type StoreConnection } from './api.ts';
 import { LeaseDivision } from './division.ts';
 import { createKubernetesJournal } from './journal.ts';
 import { KubernetesLocks, type LeaseParts } from './locks.ts';
-import { Sightings } from './sightings.ts';
+import { LeaseExpiryTracker } from './sightings.ts';
 import { createTexts, type Texts } from './texts.ts';
 
 export function createKubernetesStore(options: StoreConnection & Pick<LeaseParts, 'id' | 'leaseMs'>): Required<Store> {
   const api = createStoreApi(options);
   const texts = createTexts(api);
-  const parts = { api, sightings: new Sightings(api.clock), id: options.id, leaseMs: options.leaseMs };
+  const parts = { api, sightings: new LeaseExpiryTracker(api.clock), id: options.id, leaseMs: options.leaseMs };
   const locks = new KubernetesLocks(parts);
   return {
     place: api.place,

@@ -21,7 +21,7 @@ export function createNodeCalls(caller: Caller): NodeCalls {
     ...sequenceCalls(caller),
     ...metaCalls(caller, machine),
     ...fileCalls(caller, machine),
-    ...figureCalls(caller, machine),
+    ...systemInfoCalls(caller, machine),
     ...streamCalls(caller, machine),
   };
 }
@@ -187,7 +187,7 @@ function fileCalls(
   };
 }
 
-function figureCalls(
+function systemInfoCalls(
   caller: Caller,
   machine: MachineClient,
 ): Pick<NodeCalls, 'version' | 'memory' | 'hostname' | 'time'> {

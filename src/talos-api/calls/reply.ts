@@ -4,7 +4,7 @@
  */
 import type { Metadata } from '../../gen/proto/common/common_pb.ts';
 import type { Caller, UnaryCall } from '../caller.ts';
-import { quotable, TalosApiError } from '../errors.ts';
+import { redactServerMessage, TalosApiError } from '../errors.ts';
 
 interface Element {
   readonly metadata?: Metadata | undefined;
@@ -21,7 +21,7 @@ export async function ask<T extends Element>(
 /** Returns the element, or throws the error in its metadata. */
 export function checked<T extends Element>(element: T, call: string): T {
   const error = element.metadata?.error ?? '';
-  if (error !== '') throw new TalosApiError('failed', `${call}: ${quotable(error)}`);
+  if (error !== '') throw new TalosApiError('failed', `${call}: ${redactServerMessage(error)}`);
   return element;
 }
 

@@ -14,8 +14,8 @@ export interface NodeCertificate {
 
 type Field = readonly [name: string, field: string];
 
-const OF_EVERY_NODE = [['ApiCertificates', 'api', 'itself', [['Talos API', 'server']]]] as const;
-const OF_CONTROL_PLANES = [
+const NODE_CERTIFICATES = [['ApiCertificates', 'api', 'itself', [['Talos API', 'server']]]] as const;
+const CONTROL_PLANE_CERTIFICATES = [
   ['TrustdCertificates', 'trustd', 'itself', [['trustd', 'server']]],
   [
     'EtcdSecrets',
@@ -56,7 +56,7 @@ export async function readNodeCertificates(
   isControlPlane: boolean,
   options: CallOptions,
 ): Promise<readonly NodeCertificate[]> {
-  const resources = [...OF_EVERY_NODE, ...(isControlPlane ? OF_CONTROL_PLANES : [])].map(
+  const resources = [...NODE_CERTIFICATES, ...(isControlPlane ? CONTROL_PLANE_CERTIFICATES : [])].map(
     async ([type, id, renewal, fields]) => {
       const resource = await session.getResource(
         { namespace: 'secrets', type: `${type}.secrets.talos.dev`, id },

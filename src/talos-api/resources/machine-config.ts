@@ -54,7 +54,7 @@ export async function readHeldConfigs(
  * True if the active config was applied in TRY mode. The node rolls back by itself, or at the next boot if another apply cancelled the timer.
  * Without `persistent`, only tries and their rollbacks have incremented the version, so an even version means an active try.
  */
-export function isTried({ active, persistent }: HeldConfigs): boolean {
+export function isInTryMode({ active, persistent }: HeldConfigs): boolean {
   if (persistent === undefined) return active.version % 2n === 0n;
   return active.text !== persistent.text && active.updatedMs > persistent.updatedMs;
 }

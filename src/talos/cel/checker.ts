@@ -273,8 +273,8 @@ function comprehension(value: Kind<'comprehensionExpr'>, at: Checking): CelType 
   at.state.comparesMixedNumbers = true;
   const outer: Checking = { ...at, scopes: [...at.scopes, new Map([[value.accuVar, accumulator]])] };
   const inner: Checking = { ...at, scopes: [...outer.scopes, new Map([[value.iterVar, element]])] };
-  must(typed(value.loopCondition, inner), BOOL, at);
-  must(typed(value.loopStep, inner), accumulator, at);
+  requireAssignable(typed(value.loopCondition, inner), BOOL, at);
+  requireAssignable(typed(value.loopStep, inner), accumulator, at);
   return substituted(typed(value.result, outer), at.found, false);
 }
 
@@ -284,7 +284,7 @@ function elementType(range: CelType): CelType {
   throw new CelProblem(`${typeText(range)} cannot be iterated, because it is not a list or map`);
 }
 
-function must(type: CelType, wanted: CelType, at: Checking): void {
+function requireAssignable(type: CelType, wanted: CelType, at: Checking): void {
   if (assignable(type, wanted, at.found)) return;
   throw new CelProblem(
     `it is ${typeText(substituted(type, at.found, true))} where ${typeText(substituted(wanted, at.found, true))} is needed`,

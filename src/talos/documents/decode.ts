@@ -14,7 +14,7 @@ import type { ReadContext } from '../values/read.ts';
 import type { GoValue } from '../values/value.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit, type Emittable } from '../yaml/emit.ts';
-import { followed, nodeOfWritten } from '../yaml/node.ts';
+import { resolveAlias, nodeOfWritten } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
 import { plainValue } from '../yaml/plain.ts';
@@ -103,7 +103,7 @@ function decoded(document: ConfigDocument, node: YamlNode | undefined): DecodedD
 
 /** All unknown keys are listed; for other problems there is only the one that stopped the reading. */
 function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): readonly ConfigFinding[] {
-  const target = followed(root);
+  const target = resolveAlias(root);
   if (target.kind !== 'map') return [problemOf(reason, undefined)];
   // The kind or name may itself be unreadable.
   const word = (key: string): string => attempt(() => textAt(target, key)).value ?? '';

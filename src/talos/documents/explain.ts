@@ -29,7 +29,7 @@ export function fieldFacts(
   const shape = shapeOf(documentTable(minor), field.type);
   const since = TALOS_MINORS.find((known) => fieldAt(documentTable(known), kind, path) !== undefined) ?? minor;
   return {
-    type: typeWords(field.type, documentTable(minor)),
+    type: describeType(field.type, documentTable(minor)),
     values: shape?.values ?? [],
     keys: shape?.fields.map(({ key }) => key) ?? [],
     merge: mergeOf(field, documentTable(minor)),
@@ -59,14 +59,14 @@ function fieldAt(table: DocumentTable, kind: string, path: readonly (string | nu
   return field;
 }
 
-const SCALAR_WORDS: Readonly<Record<string, string>> = {
+const SCALAR_LABELS: Readonly<Record<string, string>> = {
   string: 'text',
   bool: 'true or false',
   duration: 'duration',
   bytes: 'base64',
 };
 
-const OWN_WORDS: Readonly<Record<string, string>> = {
+const CUSTOM_TYPE_LABELS: Readonly<Record<string, string>> = {
   Addr: 'IP address',
   Prefix: 'address with prefix length',
   AddrPort: 'address with port',
@@ -86,31 +86,31 @@ const OWN_WORDS: Readonly<Record<string, string>> = {
   PEMEncodedCertificateAndKey: 'certificate and key (crt, key in base64)',
 };
 
-function typeWords(type: TypeRef, table: DocumentTable): string {
+function describeType(type: TypeRef, table: DocumentTable): string {
   switch (type.kind) {
     case 'pointer':
-      return typeWords(type.of, table);
+      return describeType(type.of, table);
     case 'any':
       return 'anything';
     case 'list':
-      return `list of ${typeWords(type.of, table)}`;
+      return `list of ${describeType(type.of, table)}`;
     case 'map':
-      return `map of ${typeWords(type.of, table)}`;
+      return `map of ${describeType(type.of, table)}`;
     case 'scalar':
-      return SCALAR_WORDS[type.name] ?? 'number';
+      return SCALAR_LABELS[type.name] ?? 'number';
     case 'named':
-      return namedWords(type.name, table);
+      return describeNamedType(type.name, table);
   }
 }
 
-function namedWords(name: string, table: DocumentTable): string {
+function describeNamedType(name: string, table: DocumentTable): string {
   const shape = table.types.get(name);
   if (shape?.element !== undefined)
-    return `${shape.go === 'map' ? 'map' : 'list'} of ${typeWords(shape.element, table)}`;
+    return `${shape.go === 'map' ? 'map' : 'list'} of ${describeType(shape.element, table)}`;
   if ((shape?.values.length ?? 0) > 0) return 'one of its words';
   if (shape?.ownWrite === true) return 'file mode';
   if (shape?.rest !== undefined) return 'anything';
-  return OWN_WORDS[name.slice(name.indexOf('.') + 1)] ?? 'section';
+  return CUSTOM_TYPE_LABELS[name.slice(name.indexOf('.') + 1)] ?? 'section';
 }
 
 function mergeOf(field: FieldShape, table: DocumentTable): FieldFacts['merge'] {

@@ -1,5 +1,5 @@
 /** Maps a document path to a source position. */
-import { followed } from '../yaml/node.ts';
+import { resolveAlias } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import type { TextPosition } from './finding.ts';
 
@@ -21,7 +21,7 @@ function childOf(
   node: YamlNode,
   step: string | number,
 ): { readonly key: YamlNode; readonly value: YamlNode } | undefined {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (typeof step === 'number') {
     const item = target.kind === 'seq' ? target.items[step] : undefined;
     return item === undefined ? undefined : { key: item, value: item };

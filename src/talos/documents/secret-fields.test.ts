@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { isEtcdKind } from '../etcd-documents.ts';
-import { isOfBundle, secretFieldPaths, secretFieldsIn } from './secret-fields.ts';
+import { isBundleField, secretFieldPaths, secretFieldsIn } from './secret-fields.ts';
 import { documentTable, type DocumentTable, type TypeRef } from './tables.ts';
 
 /** Whether the documents of a minor have a field there. */
@@ -44,7 +44,7 @@ it('finds the texts at such fields, through any lists and maps on the way', () =
   };
 
   expect(secretFieldsIn('v1alpha1', document).map(({ text }) => text)).toEqual(['p1', 'p2', '12345', 'p0']);
-  expect(isOfBundle('v1alpha1', ['machine', 'token'])).toBe(true);
-  expect(isOfBundle('v1alpha1', ['machine', 'ca', 'key'])).toBe(true);
-  expect(isOfBundle('v1alpha1', ['machine', 'type'])).toBe(false);
+  expect(isBundleField('v1alpha1', ['machine', 'token'])).toBe(true);
+  expect(isBundleField('v1alpha1', ['machine', 'ca', 'key'])).toBe(true);
+  expect(isBundleField('v1alpha1', ['machine', 'type'])).toBe(false);
 });

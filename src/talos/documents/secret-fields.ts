@@ -79,7 +79,7 @@ export interface SecretFieldText {
 }
 
 /** True if the value at this path comes from the secrets bundle. */
-export function isOfBundle(kind: string, path: readonly string[]): boolean {
+export function isBundleField(kind: string, path: readonly string[]): boolean {
   return (BUNDLE_FIELDS[kind] ?? []).some((field) => {
     const steps = field.split('.');
     return steps.every((step, index) => path[index] === step);

@@ -1,6 +1,6 @@
 /** Finds all unknown keys of a document, with their paths and suggestions. Talos itself stops at the first. */
 import { nearest } from '../../catalog/nearest.ts';
-import { followed } from '../yaml/node.ts';
+import { resolveAlias } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import type { DocumentTable, TypeRef } from './tables.ts';
 
@@ -24,7 +24,7 @@ interface Walk {
 }
 
 function walk(type: TypeRef, node: YamlNode, at: Walk): void {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (type.kind === 'any' || type.kind === 'scalar' || target.kind === 'scalar') return;
   if (type.kind === 'pointer') walk(type.of, target, at);
   else if (type.kind === 'named') walkNamed(type.name, target, at);

@@ -14,7 +14,7 @@ import { mergeLinks, type EffectiveLink } from './links.ts';
 import { effectiveMesh, type EffectiveMesh } from './mesh.ts';
 import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
 import { effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
-import type { Words } from './words.ts';
+import type { ConfigRecord } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
 
 export interface EffectiveConfig {
@@ -112,7 +112,7 @@ export function etcdOf({ legacy }: ConfigDocuments): EffectiveConfig['etcd'] {
   return { args: Object.keys(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')), ...(image ? { image } : {}) };
 }
 
-function linksOf({ legacy, all }: ConfigDocuments, documents: readonly Words[]): readonly EffectiveLink[] {
+function linksOf({ legacy, all }: ConfigDocuments, documents: readonly ConfigRecord[]): readonly EffectiveLink[] {
   const aliases = new Map<string, LinkSelector>(
     all('LinkAliasConfig').map((alias) => [textAt(alias, 'name') ?? '', aliasSelector(alias)]),
   );

@@ -2,13 +2,13 @@
  * Normalises link settings from v1alpha1 devices, their VLANs, and the link documents of Talos 1.12 and later. `links.ts` merges entries for
  * the same link.
  */
-import type { Words } from './words.ts';
+import type { ConfigRecord } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
 
 export type LinkSelector =
   | { readonly kind: 'mac'; readonly mac: string }
   | { readonly kind: 'name'; readonly name: string }
-  | { readonly kind: 'selector'; readonly selector: Words }
+  | { readonly kind: 'selector'; readonly selector: ConfigRecord }
   /** Any physical link. */
   | { readonly kind: 'physical' };
 
@@ -61,7 +61,7 @@ export function endsDefaultDhcp(kind: string): boolean {
 }
 
 /** Entries for the v1alpha1 devices, except those with `ignore`. */
-export function deviceEntries(legacy: Words, aliases: ReadonlyMap<string, LinkSelector>): readonly LinkEntry[] {
+export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string, LinkSelector>): readonly LinkEntry[] {
   return listAt(legacy, 'machine', 'network', 'interfaces').flatMap((device) => {
     if (!isRecord(device) || device['ignore'] === true) return [];
     const name = textAt(device, 'interface');
@@ -72,16 +72,16 @@ export function deviceEntries(legacy: Words, aliases: ReadonlyMap<string, LinkSe
     const vlans = listAt(device, 'vlans').map((vlan): LinkEntry => {
       const vlanName = `${name ?? 'vlan'}.${String(valueAt(vlan, 'vlanId'))}`;
       const own = { selector: { kind: 'name', name: vlanName }, name: vlanName, parent: name ?? '' } as const;
-      return { ...deviceWords(vlan), ...own, isVirtual: true, isConfigured: true };
+      return { ...deviceSettings(vlan), ...own, isVirtual: true, isConfigured: true };
     });
-    const own = { ...deviceWords(device), selector, isVirtual, isConfigured: true };
+    const own = { ...deviceSettings(device), selector, isVirtual, isConfigured: true };
     return [{ ...own, ...(name !== undefined && { name }) }, ...vlans];
   });
 }
 
 /** `aliases`: the selectors behind the names of each `LinkAliasConfig`. */
 export function documentEntry(
-  { kind, name, value }: { readonly kind: string; readonly name: string; readonly value: Words },
+  { kind, name, value }: { readonly kind: string; readonly name: string; readonly value: ConfigRecord },
   aliases: ReadonlyMap<string, LinkSelector>,
 ): LinkEntry | undefined {
   const link = VIP_KINDS.includes(kind) ? (textAt(value, 'link') ?? '') : name;
@@ -117,13 +117,13 @@ export function documentEntry(
   };
 }
 
-export function aliasSelector(value: Words): LinkSelector {
+export function aliasSelector(value: ConfigRecord): LinkSelector {
   const match = textAt(value, 'selector', 'match') ?? '';
   const mac = /["']((?:[0-9a-f]{2}:){5}[0-9a-f]{2})["']/i.exec(match)?.[1];
   return mac === undefined ? { kind: 'selector', selector: { match } } : { kind: 'mac', mac: mac.toLowerCase() };
 }
 
-function selectorOf(selector: Words): LinkSelector {
+function selectorOf(selector: ConfigRecord): LinkSelector {
   const mac = selector['hardwareAddr'] ?? selector['permanentAddr'];
   if (typeof mac === 'string') return { kind: 'mac', mac: mac.toLowerCase() };
   return Object.keys(selector).join() === 'physical' && selector['physical'] === true
@@ -132,7 +132,7 @@ function selectorOf(selector: Words): LinkSelector {
 }
 
 /** Settings that devices and their VLANs have in common. */
-function deviceWords(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual' | 'isConfigured'> {
+function deviceSettings(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual' | 'isConfigured'> {
   const options = mapAt(value, 'dhcpOptions');
   const isAsked = valueAt(value, 'dhcp') === true;
   const mtu = valueAt(value, 'mtu');

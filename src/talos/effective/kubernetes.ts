@@ -1,7 +1,7 @@
 /** The Kubernetes settings of a machine config: endpoint, address ranges, CNI and component arguments. */
 import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
-import type { Words } from './words.ts';
+import type { ConfigRecord } from './words.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
 
 export type EffectiveCni =
@@ -37,16 +37,16 @@ export interface EffectiveKubernetes {
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
   readonly nodeLabels: Readonly<Record<string, string>>;
-  readonly parts: Readonly<Record<KubernetesPart, EffectivePart>>;
+  readonly parts: Readonly<Record<KubernetesPart, EffectiveComponent>>;
 }
 
 export type KubernetesPart = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler' | 'proxy';
 
-export interface EffectivePart {
+export interface EffectiveComponent {
   /** Keyed by name without dashes. A repeated argument has several values. */
   readonly args: Readonly<Record<string, readonly string[]>>;
   /** The component's own configuration, if any. */
-  readonly config: Words;
+  readonly config: ConfigRecord;
   readonly image?: string;
 }
 
@@ -57,7 +57,7 @@ const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernetes {
   const { legacy, one } = config;
   const cluster = mapAt(legacy, 'cluster');
-  const parts = partsOf(config);
+  const parts = effectiveComponents(config);
   const network = one('KubeNetworkConfig');
   const port = valueAt(cluster, 'controlPlane', 'localAPIServerPort') || one('KubeAPIServerConfig')['apiPort'];
   const endpoint = textAt(cluster, 'controlPlane', 'endpoint') ?? textAt(one('KubeClusterConfig'), 'endpoint');
@@ -105,8 +105,8 @@ function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {
   ];
 }
 
-function partsOf({ legacy, one }: ConfigDocuments): EffectiveKubernetes['parts'] {
-  const part = (old: Words, document: Words, configKey: string): EffectivePart => {
+function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKubernetes['parts'] {
+  const part = (old: ConfigRecord, document: ConfigRecord, configKey: string): EffectiveComponent => {
     const image = textAt(old, 'image') ?? textAt(document, 'image');
     return {
       args: { ...argsOf(old), ...argsOf(document) },
@@ -124,7 +124,7 @@ function partsOf({ legacy, one }: ConfigDocuments): EffectiveKubernetes['parts']
   };
 }
 
-function argsOf(value: Words): EffectivePart['args'] {
+function argsOf(value: ConfigRecord): EffectiveComponent['args'] {
   return Object.fromEntries(
     Object.entries(mapAt(value, 'extraArgs')).map(([name, said]) => [
       name,
@@ -162,7 +162,7 @@ function cniOf({ legacy, has, all }: ConfigDocuments): EffectiveCni {
 }
 
 /** Without a port in the document, flannel uses the backend's default. */
-function flannelPortOf({ backendType, backendPort }: Words): number | undefined {
+function flannelPortOf({ backendType, backendPort }: ConfigRecord): number | undefined {
   if (backendType === undefined) return 4789;
   const own = new Map([
     ['vxlan', 8472],
@@ -172,14 +172,14 @@ function flannelPortOf({ backendType, backendPort }: Words): number | undefined 
   return own === undefined ? undefined : Number(backendPort) || own;
 }
 
-function accessOf({ has, all }: ConfigDocuments, { args }: EffectivePart): EffectiveKubernetes['access'] {
+function accessOf({ has, all }: ConfigDocuments, { args }: EffectiveComponent): EffectiveKubernetes['access'] {
   if (!has('KubeAPIServerConfig')) return undefined;
   const isByMode = Object.keys(args).some((name) => /^authorization-(mode$|webhook-)/.test(name));
   const authorizers = all('KubeAuthorizerConfig').flatMap((document) => textAt(document, 'type') ?? []);
   return { hasAuthentication: has('KubeAuthenticationConfig'), authorizers: isByMode ? ['Node', 'RBAC'] : authorizers };
 }
 
-function nodeMaskOf(network: Words, { args }: EffectivePart): EffectiveKubernetes['nodeMask'] {
+function nodeMaskOf(network: ConfigRecord, { args }: EffectiveComponent): EffectiveKubernetes['nodeMask'] {
   const numberOf = (...said: readonly unknown[]): number | undefined =>
     said.map(Number).find((value) => Number.isInteger(value) && value > 0);
   const both = args['node-cidr-mask-size']?.at(-1);
@@ -192,7 +192,7 @@ function first(...lists: readonly (readonly string[])[]): readonly string[] {
   return lists.find((list) => list.length > 0) ?? [];
 }
 
-function textMap(words: Words): Readonly<Record<string, string>> {
+function textMap(words: ConfigRecord): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(words).flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),
   );

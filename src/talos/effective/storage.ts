@@ -1,6 +1,6 @@
 /** The install disk and volumes of a machine config. */
 import type { ConfigDocuments } from './documents.ts';
-import type { Words } from './words.ts';
+import type { ConfigRecord } from './words.ts';
 import { isRecord, mapAt, textAt, valueAt } from './words.ts';
 
 /** `v1alpha1_sequencer_tasks.go` `Install`; since 1.14 `runtime/unattended_install.go`. */
@@ -36,7 +36,7 @@ export function installTarget({ legacy, has, one }: Pick<ConfigDocuments, 'legac
 }
 
 /** Keeps the non-empty selector fields, as strings. */
-function selectorOf(written: Words): Readonly<Record<string, string>> {
+function selectorOf(written: ConfigRecord): Readonly<Record<string, string>> {
   const texts = Object.entries(written).flatMap(([key, value]) =>
     value === null || value === '' ? [] : [[key, String(value)] as const],
   );
@@ -47,7 +47,7 @@ export function effectiveVolumes({ all }: Pick<ConfigDocuments, 'all'>): readonl
   return VOLUME_KINDS.flatMap((kind) => all(kind).map((document) => volumeOf(kind, document)));
 }
 
-function volumeOf(kind: EffectiveVolume['kind'], document: Words): EffectiveVolume {
+function volumeOf(kind: EffectiveVolume['kind'], document: ConfigRecord): EffectiveVolume {
   const match = textAt(document, 'provisioning', 'diskSelector', 'match');
   const maxSize = valueAt(document, 'provisioning', 'maxSize');
   const type = textAt(document, 'volumeType');

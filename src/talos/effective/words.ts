@@ -3,10 +3,10 @@ import { isRecord } from '../../base/record.ts';
 
 export { isRecord } from '../../base/record.ts';
 
-export type Words = Readonly<Record<string, unknown>>;
+export type ConfigRecord = Readonly<Record<string, unknown>>;
 
 /** The map at a path, or an empty one. */
-export function mapAt(value: unknown, ...path: readonly string[]): Words {
+export function mapAt(value: unknown, ...path: readonly string[]): ConfigRecord {
   const found = valueAt(value, ...path);
   return isRecord(found) ? found : {};
 }

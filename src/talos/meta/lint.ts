@@ -10,7 +10,7 @@ export interface MetaFinding {
   readonly hint?: string;
 }
 
-export interface MetaSurroundings {
+export interface MetaLintContext {
   /** The image's kernel arguments, because `net.ifnames=0` changes link names. */
   readonly kernelArgs: readonly string[];
   /** The node's link names, if it has been observed. */
@@ -19,7 +19,7 @@ export interface MetaSurroundings {
   readonly isPublicFactory: boolean;
 }
 
-export function lintPlatformNetwork(network: PlatformNetwork, surroundings: MetaSurroundings): readonly MetaFinding[] {
+export function lintPlatformNetwork(network: PlatformNetwork, surroundings: MetaLintContext): readonly MetaFinding[] {
   return [
     ...lintLayers(network),
     ...lintLinkNames(network, surroundings),
@@ -68,7 +68,7 @@ function physicalNames(network: PlatformNetwork): ReadonlySet<string> {
   return new Set(used.filter((name) => name !== '' && !logical.has(name)));
 }
 
-function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaSurroundings): readonly MetaFinding[] {
+function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLintContext): readonly MetaFinding[] {
   const isClassic = kernelArgs.includes('net.ifnames=0');
   const findings: MetaFinding[] = [];
   for (const name of physicalNames(network)) {
@@ -127,7 +127,7 @@ function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
   });
 }
 
-function privacy({ isPublicFactory }: MetaSurroundings): readonly MetaFinding[] {
+function privacy({ isPublicFactory }: MetaLintContext): readonly MetaFinding[] {
   if (!isPublicFactory) return [];
   return [
     {

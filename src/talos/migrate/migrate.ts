@@ -19,7 +19,7 @@ import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
 import { noticesOf } from '../documents/decode.ts';
 import { pathText } from '../documents/finding.ts';
 import { contextFor } from '../values/document.ts';
-import { followed } from '../yaml/node.ts';
+import { resolveAlias } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
 import { loadPatch } from '../patch/load-patch.ts';
 import { CLUSTER_RULES } from './rules-cluster.ts';
@@ -28,7 +28,7 @@ import { MACHINE_RULES } from './rules-machine.ts';
 import { NETWORK_RULES } from './rules-network.ts';
 import type { MigrationRule, Target } from './rule.ts';
 import { mergeField, NewDocument } from './new-document.ts';
-import { chainOf, findPair, goneWith, indentOf, leadingComment, withoutPairs } from './source.ts';
+import { chainOf, findPair, withEmptiedParents, indentOf, leadingComment, withoutPairs } from './source.ts';
 import type { FoundPair } from './source.ts';
 import { impliedDocuments, isWholeConfig, refusedDocuments } from './whole-config.ts';
 
@@ -81,12 +81,18 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
       ? [LINK_RULE, ...RULES.filter(({ path }) => path.join('.') !== LINK_RULE.path.join('.'))]
       : RULES;
   const rules = all.filter(({ path }) => options.except?.includes(path.join('.')) !== true);
-  const migration = settled(text, options.to, (refused) => new Migrator(text, to, rules, refused).run(options.to));
+  const migration = migrateUntilAccepted(text, options.to, (refused) =>
+    new Migrator(text, to, rules, refused).run(options.to),
+  );
   return { ...migration, notices: [...migration.notices, ...newerThanKnown(text, options.to)] };
 }
 
 /** Repeats the migration without the document kinds that Talos rejects in this full config. Their fields stay in v1alpha1. */
-function settled(text: string, talos: string, migrate: (refused: ReadonlyMap<string, string>) => Migration): Migration {
+function migrateUntilAccepted(
+  text: string,
+  talos: string,
+  migrate: (refused: ReadonlyMap<string, string>) => Migration,
+): Migration {
   const refused = new Map<string, string>();
   const isWhole = parsed(text, new LineCounter()).some((document) => isWholeConfig(document.toJS()));
   for (;;) {
@@ -113,7 +119,7 @@ function newerThanKnown(text: string, talos: string): readonly MigrationNotice[]
 /** A list at the top: RFC 6902, in JSON or YAML. */
 function isOperations(text: string, minor: TalosMinor): boolean {
   const [root] = parseDocuments(text, minor);
-  return root !== undefined && followed(root).kind === 'seq';
+  return root !== undefined && resolveAlias(root).kind === 'seq';
 }
 
 const RULES: readonly MigrationRule[] = [...NETWORK_RULES, ...MACHINE_RULES, ...CLUSTER_RULES];
@@ -167,7 +173,7 @@ class Migrator {
     if (removed.length === 0) return piece.source;
     if (isWholeConfig(plain) && isAtLeastMinor(this.#to, '1.14')) this.#completeWhole(plain);
     const pairs = removed.map(({ found }) => found);
-    this.#carryComments(piece.source, removed, goneWith(pairs));
+    this.#carryComments(piece.source, removed, withEmptiedParents(pairs));
     const rest = withoutPairs(piece.source, document, pairs);
     return isOnlyVersion(rest) ? '' : rest;
   }
@@ -199,7 +205,7 @@ class Migrator {
     if (value === null) return;
     const path = rule.path.join('.');
     const line = piece.firstLine + piece.source.slice(0, found.pair.key.range[0]).split('\n').length - 1;
-    if (isShared(value)) {
+    if (usesAnchors(value)) {
       this.#notices.push({
         path,
         line,
@@ -285,7 +291,7 @@ class Migrator {
 }
 
 /** True if the value uses YAML anchors or aliases, and so cannot move to another document. */
-function isShared(value: Node): boolean {
+function usesAnchors(value: Node): boolean {
   let found = false;
   visit(value, (_key, node) => {
     if (isAlias(node) || (isNode(node) && node.anchor !== undefined)) found = true;

@@ -52,7 +52,11 @@ export function moved(since: TalosMinor, from: string, kind: string, to: string)
 }
 
 /** The content is converted into another form. */
-export function turned(since: TalosMinor, from: string, turn: (found: FoundField) => readonly Target[]): MigrationRule {
+export function convertedField(
+  since: TalosMinor,
+  from: string,
+  turn: (found: FoundField) => readonly Target[],
+): MigrationRule {
   return {
     since,
     path: from.split('.'),
@@ -74,7 +78,7 @@ export function isDeletion(plain: unknown): boolean {
 }
 
 /** A rule that only adds a notice, for a field without a successor. */
-export function noted(since: TalosMinor, path: string, notice: string): MigrationRule {
+export function noticeRule(since: TalosMinor, path: string, notice: string): MigrationRule {
   return { since, path: path.split('.'), apply: () => ({ targets: [], notices: [notice], stays: true }) };
 }
 

@@ -6,13 +6,13 @@ import {
   isDeletion,
   listOf,
   moved,
-  noted,
+  noticeRule,
   pemOf,
   recordOf,
   target,
   textOf,
   textsOf,
-  turned,
+  convertedField,
 } from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 import { API_SERVER_ARGUMENTS } from './rules-api-server.ts';
@@ -26,22 +26,24 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
   moved('1.14', 'cluster.secret', 'DiscoveryIdentityConfig', 'clusterSecret'),
   { since: '1.14', path: ['cluster', 'discovery'], apply: discovery },
   moved('1.14', 'cluster.clusterName', 'KubeClusterConfig', 'clusterName'),
-  turned('1.14', 'cluster.serviceAccount', ({ plain, root }) => [serviceAccount(plain, root)]),
-  turned('1.14', 'cluster.controlPlane.endpoint', ({ node }) => [target('KubeClusterConfig', { endpoint: node })]),
+  convertedField('1.14', 'cluster.serviceAccount', ({ plain, root }) => [serviceAccount(plain, root)]),
+  convertedField('1.14', 'cluster.controlPlane.endpoint', ({ node }) => [
+    target('KubeClusterConfig', { endpoint: node }),
+  ]),
   moved('1.14', 'cluster.controlPlane.localAPIServerPort', 'KubeAPIServerConfig', 'apiPort'),
-  turned('1.14', 'cluster.network.cni', ({ plain }) => cni(recordOf(plain))),
+  convertedField('1.14', 'cluster.network.cni', ({ plain }) => cni(recordOf(plain))),
   moved('1.14', 'cluster.network.dnsDomain', 'KubeNetworkConfig', 'dnsDomain'),
   moved('1.14', 'cluster.network.podSubnets', 'KubeNetworkConfig', 'podSubnets'),
   moved('1.14', 'cluster.network.serviceSubnets', 'KubeNetworkConfig', 'serviceSubnets'),
-  turned('1.14', 'cluster.ca', ({ plain }) => [clusterAuthority(recordOf(plain))]),
-  turned('1.14', 'cluster.aggregatorCA', ({ plain }) => [
+  convertedField('1.14', 'cluster.ca', ({ plain }) => [clusterAuthority(recordOf(plain))]),
+  convertedField('1.14', 'cluster.aggregatorCA', ({ plain }) => [
     target('KubeAggregatorCAConfig', {
       'issuingCA.cert': pemOf(recordOf(plain)['crt']),
       'issuingCA.key': pemOf(recordOf(plain)['key']),
     }),
   ]),
-  turned('1.14', 'cluster.secretboxEncryptionSecret', ({ root }) => [encryption(root)]),
-  turned('1.14', 'cluster.aescbcEncryptionSecret', ({ root }) => [encryption(root)]),
+  convertedField('1.14', 'cluster.secretboxEncryptionSecret', ({ root }) => [encryption(root)]),
+  convertedField('1.14', 'cluster.aescbcEncryptionSecret', ({ root }) => [encryption(root)]),
   API_SERVER_ARGUMENTS,
   ...component('cluster.apiServer', 'KubeAPIServerConfig'),
   moved('1.14', 'cluster.apiServer.certSANs', 'KubeAPIServerConfig', 'certExtraSANs'),
@@ -52,27 +54,31 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
   },
   { since: '1.14', path: ['cluster', 'apiServer', 'admissionControl'], apply: admissionControl },
   moved('1.14', 'cluster.apiServer.auditPolicy', 'KubeAuditPolicyConfig', 'configuration'),
-  turned('1.14', 'cluster.apiServer.authorizationConfig', ({ plain }) => listOf(plain).map(authorizer)),
+  convertedField('1.14', 'cluster.apiServer.authorizationConfig', ({ plain }) => listOf(plain).map(authorizer)),
   moved('1.14', 'cluster.controllerManager.extraArgs', 'KubeControllerManagerConfig', 'extraArgs'),
   ...component('cluster.controllerManager', 'KubeControllerManagerConfig'),
   moved('1.14', 'cluster.scheduler.extraArgs', 'KubeSchedulerConfig', 'extraArgs'),
   ...component('cluster.scheduler', 'KubeSchedulerConfig'),
   moved('1.14', 'cluster.scheduler.config', 'KubeSchedulerConfig', 'config'),
-  turned('1.14', 'cluster.proxy.disabled', ({ plain }) => [target('KubeProxyConfig', { enabled: plain !== true })]),
+  convertedField('1.14', 'cluster.proxy.disabled', ({ plain }) => [
+    target('KubeProxyConfig', { enabled: plain !== true }),
+  ]),
   moved('1.14', 'cluster.proxy.image', 'KubeProxyConfig', 'image'),
   moved('1.14', 'cluster.proxy.mode', 'KubeProxyConfig', 'mode'),
   PROXY_ARGUMENTS,
-  turned('1.14', 'cluster.coreDNS.disabled', ({ plain }) => [target('KubeCoreDNSConfig', { enabled: plain !== true })]),
+  convertedField('1.14', 'cluster.coreDNS.disabled', ({ plain }) => [
+    target('KubeCoreDNSConfig', { enabled: plain !== true }),
+  ]),
   moved('1.14', 'cluster.coreDNS.image', 'KubeCoreDNSConfig', 'image'),
   { since: '1.14', path: ['cluster', 'allowSchedulingOnControlPlanes'], apply: scheduling },
   { since: '1.14', path: ['cluster', 'allowSchedulingOnMasters'], apply: scheduling },
-  turned('1.14', 'cluster.extraManifests', ({ plain }) => externalManifests(textsOf(plain))),
-  noted(
+  convertedField('1.14', 'cluster.extraManifests', ({ plain }) => externalManifests(textsOf(plain))),
+  noticeRule(
     '1.14',
     'cluster.extraManifestHeaders',
     'stays: in 1.14 each KubeExternalManifestConfig has its own headers; put them where they are needed',
   ),
-  turned('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
+  convertedField('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
 ];
 
 /** Talos itself generates one plugin: many patches do nothing but delete it. */
@@ -95,7 +101,7 @@ function component(path: string, kind: string): readonly MigrationRule[] {
     moved('1.14', `${path}.image`, kind, 'image'),
     moved('1.14', `${path}.env`, kind, 'env'),
     moved('1.14', `${path}.resources`, kind, 'resources'),
-    noted('1.14', `${path}.extraVolumes`, `stays: 1.14 has no place for it, and refuses ${path} beside a ${kind}`),
+    noticeRule('1.14', `${path}.extraVolumes`, `stays: 1.14 has no place for it, and refuses ${path} beside a ${kind}`),
   ];
 }
 

@@ -3,7 +3,18 @@ import type { PlainValue } from '../documents-text.ts';
 import { diskFieldExpression, diskSizeExpression } from '../disk-field.ts';
 import { diskPathExpression } from '../disk-path.ts';
 import { isWholeConfig } from './whole-config.ts';
-import { deletion, entryTarget, listOf, moved, noted, recordOf, target, textOf, textsOf, turned } from './rule.ts';
+import {
+  deletion,
+  entryTarget,
+  listOf,
+  moved,
+  noticeRule,
+  recordOf,
+  target,
+  textOf,
+  textsOf,
+  convertedField,
+} from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 
 const MANIFESTS_FOLDER: MigrationRule = {
@@ -15,7 +26,7 @@ const MANIFESTS_FOLDER: MigrationRule = {
 export const MACHINE_RULES: readonly MigrationRule[] = [
   moved('1.14', 'machine.sysctls', 'SysctlConfig', 'params'),
   moved('1.14', 'machine.sysfs', 'SysfsConfig', 'params'),
-  turned('1.14', 'machine.kernel.modules', ({ plain }) => kernelModules(plain)),
+  convertedField('1.14', 'machine.kernel.modules', ({ plain }) => kernelModules(plain)),
   moved('1.14', 'machine.udev.rules', 'UdevRulesConfig', 'rules'),
   moved('1.14', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig', 'overrides'),
   { since: '1.13', until: '1.13', path: ['machine', 'features', 'hostDNS'], apply: hostDnsOff },
@@ -43,18 +54,18 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
     MANIFESTS_FOLDER,
   ].map(unlessMounted),
   moved('1.14', 'machine.kubelet.credentialProviderConfig', 'KubeCredentialProviderConfig', 'configuration'),
-  noted(
+  noticeRule(
     '1.14',
     'machine.kubelet.extraMounts',
     'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and say everything about the kubelet in machine.kubelet, also defaultRuntimeSeccompProfileEnabled: true. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
   ),
-  turned('1.14', 'machine.pods', ({ plain }) =>
+  convertedField('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
   ),
-  turned('1.14', 'machine.controlPlane.controllerManager.disabled', ({ plain }) => [
+  convertedField('1.14', 'machine.controlPlane.controllerManager.disabled', ({ plain }) => [
     target('KubeControllerManagerConfig', { enabled: plain !== true }),
   ]),
-  turned('1.14', 'machine.controlPlane.scheduler.disabled', ({ plain }) => [
+  convertedField('1.14', 'machine.controlPlane.scheduler.disabled', ({ plain }) => [
     target('KubeSchedulerConfig', { enabled: plain !== true }),
   ]),
   { since: '1.12', path: ['machine', 'install', 'extraKernelArgs'], apply: kernelArguments },

@@ -11,33 +11,39 @@ import {
   isDeletion,
   listOf,
   moved,
-  noted,
+  noticeRule,
   pemOf,
   recordOf,
   target,
   textOf,
   textsOf,
-  turned,
+  convertedField,
 } from './rule.ts';
 import type { MigrationRule, Target } from './rule.ts';
 
 export const NETWORK_RULES: readonly MigrationRule[] = [
   // This rule comes first, so that an explicit hostname overrides `auto`.
-  turned('1.12', 'machine.features.stableHostname', ({ plain, root }) => [stableHostname(plain !== false, root)]),
+  convertedField('1.12', 'machine.features.stableHostname', ({ plain, root }) => [
+    stableHostname(plain !== false, root),
+  ]),
   // The generated document says `auto: stable`, which excludes a hostname.
-  turned('1.12', 'machine.network.hostname', ({ node }) => [target('HostnameConfig', { auto: 'off', hostname: node })]),
-  turned('1.12', 'machine.network.nameservers', ({ node }) => [
+  convertedField('1.12', 'machine.network.hostname', ({ node }) => [
+    target('HostnameConfig', { auto: 'off', hostname: node }),
+  ]),
+  convertedField('1.12', 'machine.network.nameservers', ({ node }) => [
     target('ResolverConfig', { nameservers: nameservers(node) }),
   ]),
   moved('1.12', 'machine.network.searchDomains', 'ResolverConfig', 'searchDomains.domains'),
   moved('1.12', 'machine.network.disableSearchDomain', 'ResolverConfig', 'searchDomains.disableDefault'),
-  turned('1.12', 'machine.network.extraHostEntries', ({ plain }) => staticHosts(plain)),
-  turned('1.12', 'machine.time.disabled', ({ plain }) => [target('TimeSyncConfig', { enabled: plain !== true })]),
+  convertedField('1.12', 'machine.network.extraHostEntries', ({ plain }) => staticHosts(plain)),
+  convertedField('1.12', 'machine.time.disabled', ({ plain }) => [
+    target('TimeSyncConfig', { enabled: plain !== true }),
+  ]),
   moved('1.12', 'machine.time.servers', 'TimeSyncConfig', 'ntp.servers'),
   moved('1.12', 'machine.time.bootTimeout', 'TimeSyncConfig', 'bootTimeout'),
-  turned('1.12', 'machine.registries.mirrors', ({ node }) => mirrors(node)),
-  turned('1.12', 'machine.registries.config', ({ node }) => registries(node)),
-  noted(
+  convertedField('1.12', 'machine.registries.mirrors', ({ node }) => mirrors(node)),
+  convertedField('1.12', 'machine.registries.config', ({ node }) => registries(node)),
+  noticeRule(
     '1.12',
     'machine.network.interfaces',
     'stays: it is still accepted, and the first link document (LinkConfig and the like) switches default DHCP off for every link of the machine',

@@ -43,7 +43,7 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
     for (const one of found) removeFromTree(one);
     return document.toString({ lineWidth: 0, indent: indentOf(source), flowCollectionPadding: false });
   }
-  const gone = goneWith(found);
+  const gone = withEmptiedParents(found);
   const outermost = new Set(found.map((one) => chainOf(one).find((pair) => gone.has(pair)) ?? one.pair));
   const removals = [...outermost].map((pair) => linesOf(source, pair));
   let text = source;
@@ -53,7 +53,7 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
 }
 
 /** The given pairs, plus the parents that their removal leaves empty. */
-export function goneWith(found: readonly FoundPair[]): ReadonlySet<FoundPair['pair']> {
+export function withEmptiedParents(found: readonly FoundPair[]): ReadonlySet<FoundPair['pair']> {
   const gone = new Set(found.map(({ pair }) => pair));
   const chains = found.map(chainOf);
   for (let before = -1; before !== gone.size;) {

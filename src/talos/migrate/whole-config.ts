@@ -3,7 +3,7 @@
  * Otherwise 1.14 drops Flannel and the control-plane taint, and the API server has no authorizers or readable authentication config.
  */
 import { ANONYMOUS_HEALTH_CHECKS, CONTROL_PLANE_LABEL } from '../generate/policies.ts';
-import { objectionsTo } from '../validate/validate.ts';
+import { errorsByKnownRules } from '../validate/validate.ts';
 import { isDeletion, recordOf, target, textOf } from './rule.ts';
 import type { Target, TargetField } from './rule.ts';
 
@@ -15,7 +15,7 @@ export function isWholeConfig(plain: unknown): boolean {
 /** Kinds of documents that Talos refuses in this config, each with the reason. */
 export function refusedDocuments(config: string, talos: string): ReadonlyMap<string, string> {
   return new Map(
-    objectionsTo(config, { mode: 'metal', talos }).flatMap(({ document, message }) =>
+    errorsByKnownRules(config, { mode: 'metal', talos }).flatMap(({ document, message }) =>
       document === undefined ? [] : [[document.kind, message]],
     ),
   );

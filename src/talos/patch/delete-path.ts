@@ -5,7 +5,7 @@
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
-import { writeOwn } from '../values/own-format.ts';
+import { writeCustomType } from '../values/own-format.ts';
 import { shapeNamed } from '../values/read.ts';
 import { formatDuration } from '../values/sizes.ts';
 import type { GoStruct, GoValue } from '../values/value.ts';
@@ -175,7 +175,7 @@ function printed(type: TypeRef, value: GoValue, context: DeleteContext): string 
   if (!canPrint(type.name, context)) return undefined;
   if (name === 'URL' && value === null) throw crashed();
   if (name === 'PortRange') return typeof value === 'string' && value !== '' ? value : '0-0';
-  const written = writeOwn({ name: type.name, shape, minor: context.minor }, value);
+  const written = writeCustomType({ name: type.name, shape, minor: context.minor }, value);
   if (written.kind === 'seq' || written.kind === 'map') return undefined;
   // Go prints an empty address as text such as `invalid IP`.
   return written.text === '' ? EMPTY_TEXTS[name] : written.text;

@@ -1,6 +1,6 @@
 /** Separates the `$patch: delete` directives of a patch document from the content to merge (`configloader/internal/decoder/delete.go`). */
 import { IchorError } from '../../base/errors.ts';
-import { entryOf, followed } from '../yaml/node.ts';
+import { entryOf, resolveAlias } from '../yaml/node.ts';
 import type { MapEntry, MapNode, SequenceNode, YamlNode } from '../yaml/node.ts';
 
 /** The meaning of one `$patch: delete`. */
@@ -175,7 +175,7 @@ function directText(root: MapNode, key: string): string | undefined {
 
 /** Nothing but `version`, `kind` and `name`: there is nothing to merge. */
 function isBare(node: YamlNode): boolean {
-  const root = followed(node);
+  const root = resolveAlias(node);
   if (root.kind !== 'map') return false;
   return root.entries.every(
     (entry) => entry.value.kind === 'scalar' && ['version', 'kind', 'name'].includes(keyText(entry)),

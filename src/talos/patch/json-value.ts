@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { resolvePlain } from '../yaml/scalar.ts';
 import { mergedEntries } from '../values/read-any.ts';
-import { followed } from '../yaml/node.ts';
+import { resolveAlias } from '../yaml/node.ts';
 import type { MapNode, ScalarNode, YamlNode } from '../yaml/node.ts';
 
 export interface JsonNumber {
@@ -60,7 +60,7 @@ export function jsonOfYaml11(node: YamlNode): JsonValue {
 export function membersOf(operation: MapNode): ReadonlyMap<string, JsonValue> {
   return new Map(
     mergedEntries(operation).map(({ key, value }) => {
-      const name = followed(key);
+      const name = resolveAlias(key);
       if (name.kind !== 'scalar') throw noKey(name);
       return [name.resolved.kind === 'null' ? '' : name.text, fromNode(value, YAML_12)];
     }),
@@ -89,11 +89,11 @@ const YAML_12: Reading = {
 };
 
 function fromNode(node: YamlNode, reading: Reading): JsonValue {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind === 'scalar') return reading.scalar(target);
   if (target.kind === 'seq') return { kind: 'array', items: target.items.map((item) => fromNode(item, reading)) };
   const entries = mergedEntries(target).map(({ key, value }) => {
-    const name = followed(key);
+    const name = resolveAlias(key);
     const text = name.kind === 'scalar' ? reading.key(name, reading.scalar(name)) : undefined;
     if (text === undefined) throw noKey(name);
     return [text, fromNode(value, reading)] as const;

@@ -7,7 +7,7 @@ import { assemble } from '../values/assemble.ts';
 import { readRoot } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
 import type { ReadContext } from '../values/read.ts';
-import { followed, isNull, nodeOf } from '../yaml/node.ts';
+import { resolveAlias, isNull, nodeOf } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments, parseFirstDocument } from '../yaml/parse.ts';
 import { findDeletes } from './find-deletes.ts';
@@ -92,9 +92,9 @@ function operationsOfYaml(text: string, context: ReadContext): readonly JsonOper
     return undefined;
   }
   if (root === undefined || isNull(root)) return [];
-  const list = followed(root);
+  const list = resolveAlias(root);
   if (list.kind !== 'seq') return undefined;
-  const items = list.items.map(followed);
+  const items = list.items.map(resolveAlias);
   if (!items.every((item) => item.kind === 'map' || isNull(item))) return undefined;
   return items.map((item) => operationOf(item.kind === 'map' ? membersOf(item) : new Map(), false));
 }

@@ -6,7 +6,7 @@ import type { TypeRef } from '../documents/tables.ts';
 import { shapeNamed } from '../values/read.ts';
 import type { GoStruct, GoValue } from '../values/value.ts';
 import { isList, isStruct } from '../values/value.ts';
-import type { MergePlace } from './merge-place.ts';
+import type { MergePosition } from './merge-place.ts';
 import { PatchRefused } from './refusal.ts';
 
 /** True if two list elements have the same merge key. */
@@ -24,7 +24,7 @@ export function isKeyedList(typeName: string): boolean {
   return RULES.has(bare(typeName));
 }
 
-type MergeElement = (element: TypeRef, left: GoValue, right: GoValue, place: MergePlace) => GoValue;
+type MergeElement = (element: TypeRef, left: GoValue, right: GoValue, place: MergePosition) => GoValue;
 
 export interface Sides {
   readonly left: GoValue;
@@ -34,7 +34,7 @@ export interface Sides {
 export function mergeKeyedList(
   name: string,
   { left, right }: Sides,
-  place: MergePlace,
+  place: MergePosition,
   mergeElement: MergeElement,
 ): GoValue {
   if (!isList(right)) return left;
@@ -69,7 +69,7 @@ function isSamePair(left: GoValue, right: GoValue, isSame: IsSame): boolean {
   return isStruct(left) && isStruct(right) && isSame(left, right);
 }
 
-function findSame(items: readonly GoValue[], wanted: GoValue, isSame: IsSame, place: MergePlace): number {
+function findSame(items: readonly GoValue[], wanted: GoValue, isSame: IsSame, place: MergePosition): number {
   if (!isStruct(wanted)) throw nullElement(place);
   return items.findIndex((item) => {
     if (!isStruct(item)) throw nullElement(place);
@@ -102,6 +102,6 @@ function bare(typeName: string): string {
   return typeName.slice(typeName.indexOf('.') + 1);
 }
 
-function nullElement(place: MergePlace): PatchRefused {
+function nullElement(place: MergePosition): PatchRefused {
   return new PatchRefused('panic', `${place.path.join('.')}: Talos' patcher crashes on an element that is null`);
 }

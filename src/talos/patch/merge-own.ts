@@ -3,18 +3,18 @@
  * are replaced whole.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import type { OwnType } from '../values/own-format.ts';
-import { isZeroOwn } from '../values/own-format.ts';
+import type { CustomType } from '../values/own-format.ts';
+import { isZeroCustomType } from '../values/own-format.ts';
 import type { GoUrl, GoValue } from '../values/value.ts';
 import { notMergeable } from './merge-place.ts';
-import type { MergePlace } from './merge-place.ts';
+import type { MergePosition } from './merge-place.ts';
 
-export function mergeOwn(type: OwnType, left: GoValue, right: GoValue, place: MergePlace): GoValue {
+export function mergeCustomType(type: CustomType, left: GoValue, right: GoValue, place: MergePosition): GoValue {
   const name = type.name.slice(type.name.indexOf('.') + 1);
   switch (name) {
     case 'Expression':
     case 'ByteSize':
-      return mergeTaken(left, right, place);
+      return mergeOverwriting(left, right, place);
     case 'Size':
       return mergeSize(left, right, place);
     case 'Endpoint':
@@ -30,15 +30,15 @@ export function mergeOwn(type: OwnType, left: GoValue, right: GoValue, place: Me
     case 'AddrPort':
       // Only 1.14 can merge addresses. Earlier versions fail, because reflection cannot set their private fields.
       if (!isAtLeastMinor(type.minor, '1.14') && !type.shape.ownMerge) throw notMergeable(place, 'an address');
-      return isZeroOwn(type, right) ? left : right;
+      return isZeroCustomType(type, right) ? left : right;
     default:
       if (name.startsWith('PEMEncoded')) return right;
-      return place.overwrites || !isZeroOwn(type, right) ? right : left;
+      return place.overwrites || !isZeroCustomType(type, right) ? right : left;
   }
 }
 
 /** Talos copies even an empty right side, so that any patch to a document clears what it does not repeat. */
-function mergeTaken(left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeOverwriting(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (right !== null || left === null) return right;
   if (place.context.keepsSelectors) return left;
   place.context.lost(place.path);
@@ -46,14 +46,14 @@ function mergeTaken(left: GoValue, right: GoValue, place: MergePlace): GoValue {
 }
 
 /** Bytes and percentage are kept side by side, so that in Talos a percentage can never replace a number of bytes. */
-function mergeSize(left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeSize(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (typeof left !== 'object' || left?.kind !== 'size' || typeof right !== 'object' || right?.kind !== 'size')
     return right;
   if (place.context.keepsSelectors) return right.bytes === null && right.percentage === null ? left : right;
   return { kind: 'size', bytes: right.bytes ?? left.bytes, percentage: right.percentage ?? left.percentage };
 }
 
-function mergeUrl(left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeUrl(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (right === null) return left;
   if (!isUrl(left) || !isUrl(right)) return right;
   if (left.user !== null && right.user !== null) throw notMergeable(place, 'a user into a URL');

@@ -20,7 +20,7 @@ export interface MergeContext {
 }
 
 /** The current position in a merge: the path for messages, and the rules inherited from the parent. */
-export interface MergePlace {
+export interface MergePosition {
   readonly path: readonly string[];
   /** The right side replaces the left entirely. */
   readonly replaces: boolean;
@@ -29,12 +29,12 @@ export interface MergePlace {
   readonly context: MergeContext;
 }
 
-export function rootPlace(context: MergeContext, path: readonly string[]): MergePlace {
+export function rootPosition(context: MergeContext, path: readonly string[]): MergePosition {
   return { path, replaces: false, overwrites: false, context };
 }
 
 /** A value that Go's reflection cannot set: Talos' patcher gives up on it. */
-export function notMergeable(place: MergePlace, what: string): PatchRefused {
+export function notMergeable(place: MergePosition, what: string): PatchRefused {
   return new PatchRefused(
     'apply',
     `${place.path.join('.')}: Talos cannot merge ${what} into one that is already there`,

@@ -9,10 +9,10 @@ import { isList, isMap, isStruct } from '../values/value.ts';
 import { isPlainlyZero, zeroValue } from '../values/zero.ts';
 import { mergeFreeFormMaps } from './merge-any.ts';
 import { isKeyedList, mergeKeyedList } from './merge-lists.ts';
-import { mergeOwn } from './merge-own.ts';
-import type { MergePlace } from './merge-place.ts';
+import { mergeCustomType } from './merge-own.ts';
+import type { MergePosition } from './merge-place.ts';
 
-function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePosition): GoValue {
   switch (type.kind) {
     case 'pointer': {
       if (right === null) return left;
@@ -34,7 +34,7 @@ function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePl
   }
 }
 
-export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, place: MergePlace): GoStruct {
+export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, place: MergePosition): GoStruct {
   if (shape.rest !== undefined && shape.fields.length === 0) return mergeFreeForm(left, right, place);
   if (place.replaces) return right.fields.size === 0 && right.unknown === undefined ? left : right;
   let fields: Map<string, GoValue> | undefined;
@@ -67,11 +67,11 @@ function mergeUnknown(left: GoMap['entries'], right: GoMap['entries']): GoMap['e
 }
 
 /** Returns undefined if nothing changes. Unmergeable types are visited even when unset on both sides, so that they are rejected. */
-function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: MergePlace): GoValue | undefined {
+function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: MergePosition): GoValue | undefined {
   const rightValue = right.fields.get(field.key);
   const leftValue = left.fields.get(field.key);
   const isUnset = rightValue === undefined && leftValue === undefined;
-  if (rightValue === undefined && staysWithout(field.type)) return undefined;
+  if (rightValue === undefined && isKeptWhenOmitted(field.type)) return undefined;
   if (isUnset && place.context.quiet.isQuiet(field.type)) return undefined;
   const { context } = place;
   const before = leftValue ?? zeroValue(field.type, context);
@@ -88,11 +88,11 @@ function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: M
 }
 
 /** True if omitting a field of this type keeps the left value: nil-able types, and scalars other than bool. */
-function staysWithout(type: TypeRef): boolean {
+function isKeptWhenOmitted(type: TypeRef): boolean {
   return type.kind === 'scalar' ? type.name !== 'bool' : type.kind !== 'named';
 }
 
-function mergeNamed(name: string, left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeNamed(name: string, left: GoValue, right: GoValue, place: MergePosition): GoValue {
   const shape = shapeNamed(name, place.context.table);
   if (isKeyedList(name)) return mergeKeyedList(name, { left, right }, place, mergeValue);
   if (shape.element !== undefined && shape.go === 'map') {
@@ -100,18 +100,18 @@ function mergeNamed(name: string, left: GoValue, right: GoValue, place: MergePla
   }
   if (shape.element !== undefined) return mergeList(left, right, place);
   if (shape.ownFormat || shape.ownWrite)
-    return mergeOwn({ name, shape, minor: place.context.minor }, left, right, place);
+    return mergeCustomType({ name, shape, minor: place.context.minor }, left, right, place);
   if (isStruct(left) && isStruct(right)) return mergeStruct(shape, left, right, place);
   return right;
 }
 
-function mergeList(left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeList(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (!isList(right)) return left;
   if (place.replaces || !isList(left)) return right;
   return { kind: 'list', items: [...left.items, ...right.items] };
 }
 
-function mergeMap(element: TypeRef, left: GoValue, right: GoValue, place: MergePlace): GoValue {
+function mergeMap(element: TypeRef, left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (!isMap(right)) return left;
   if (place.replaces || !isMap(left)) return right;
   if (element.kind === 'any')
@@ -132,7 +132,7 @@ function mergeArguments(left: GoValue, right: GoValue): GoValue {
   return { kind: 'map', entries: new Map([...before.entries, ...right.entries]) };
 }
 
-function mergeFreeForm(left: GoStruct, right: GoStruct, place: MergePlace): GoStruct {
+function mergeFreeForm(left: GoStruct, right: GoStruct, place: MergePosition): GoStruct {
   if (right.fields.size === 0) return left;
   if (place.replaces || left.fields.size === 0) return right;
   return { kind: 'struct', fields: mergeFreeFormMaps(left.fields, right.fields, place.path) };

@@ -11,7 +11,7 @@ import type { MapEntry, MapNode } from '../yaml/node.ts';
 import { deleteFromStruct } from './delete-path.ts';
 import type { DeleteSelector } from './find-deletes.ts';
 import type { PatchPart } from './load-patch.ts';
-import { rootPlace } from './merge-place.ts';
+import { rootPosition } from './merge-place.ts';
 import type { MergeContext } from './merge-place.ts';
 import { mergeStruct } from './merge.ts';
 import { atStage, PatchRefused } from './refusal.ts';
@@ -56,7 +56,7 @@ export function isSame(left: PatchPart, right: PatchPart): boolean {
   );
 }
 
-interface Spot {
+interface MergeSlot {
   readonly merged: PatchedDocument[];
   /** The documents that later patch parts can match. Undefined for a single-part patch. */
   readonly findable: Set<PatchedDocument> | undefined;
@@ -75,7 +75,7 @@ function append(
   if (isLate) findable?.add(part);
 }
 
-function applyTo(spot: Spot, existing: PatchedDocument, part: PatchPart, context: StrategicContext): void {
+function applyTo(spot: MergeSlot, existing: PatchedDocument, part: PatchPart, context: StrategicContext): void {
   if (part.kind === 'selector') {
     const kept = existing.kind === 'selector' ? undefined : deleted(existing, part, context);
     if (existing.kind === 'selector' && part.path.length > 0) throw nothingToDelete(part);
@@ -88,7 +88,11 @@ function applyTo(spot: Spot, existing: PatchedDocument, part: PatchPart, context
   replaceAt(spot, existing, mergedDocument(existing, part, context));
 }
 
-function replaceAt({ at, findable, merged }: Spot, before: PatchedDocument, after: PatchedDocument | undefined): void {
+function replaceAt(
+  { at, findable, merged }: MergeSlot,
+  before: PatchedDocument,
+  after: PatchedDocument | undefined,
+): void {
   findable?.delete(before);
   if (after === undefined) {
     merged.splice(at, 1);
@@ -100,7 +104,7 @@ function replaceAt({ at, findable, merged }: Spot, before: PatchedDocument, afte
 
 function mergedDocument(left: ConfigDocument, right: ConfigDocument, context: StrategicContext): ConfigDocument {
   if (left.kind === 'typed' && right.kind === 'typed') {
-    const merged = mergeStruct(left.shape, left.value, right.value, rootPlace(context.merging, pathRoot(left)));
+    const merged = mergeStruct(left.shape, left.value, right.value, rootPosition(context.merging, pathRoot(left)));
     return merged === left.value ? left : withValue(left, merged);
   }
   return left.kind === 'unknown' && right.kind === 'unknown'

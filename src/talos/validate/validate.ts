@@ -51,7 +51,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
   const doubts = errors
     // The rules would report a value that was kept unparsed as missing.
-    .filter((error) => !notices.some((notice) => isSamePlace(error, notice)))
+    .filter((error) => !notices.some((notice) => isSameField(error, notice)))
     .map((error): ConfigFinding => ({
       ...error,
       severity: 'warning',
@@ -61,12 +61,12 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   return { load: [], errors: [], warnings: [...doubts, ...warnings], notices };
 }
 
-function isSamePlace(one: ConfigFinding, other: ConfigFinding): boolean {
+function isSameField(one: ConfigFinding, other: ConfigFinding): boolean {
   return JSON.stringify([one.document, one.path]) === JSON.stringify([other.document, other.path]);
 }
 
 /** Everything that the tables reject, even for a newer release. Ichor checks its own config rewrites with this. */
-export function objectionsTo(text: string, options: ValidateOptions): readonly ConfigFinding[] {
+export function errorsByKnownRules(text: string, options: ValidateOptions): readonly ConfigFinding[] {
   const { load, errors, warnings } = validateConfig(text, options);
   return [...load, ...errors, ...warnings.filter(({ isByOlderRules }) => isByOlderRules)];
 }

@@ -12,7 +12,7 @@ import type { DocumentTable, TypeShape } from '../documents/tables.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit } from '../yaml/emit.ts';
 import type { Emittable } from '../yaml/emit.ts';
-import { entryOf, followed, isNull } from '../yaml/node.ts';
+import { entryOf, resolveAlias, isNull } from '../yaml/node.ts';
 import type { MapNode, YamlNode } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
 import { assemble } from './assemble.ts';
@@ -79,7 +79,7 @@ export function readRoot(
   context: ReadContext,
   seen: Set<string> | undefined,
 ): ConfigDocument | undefined {
-  const root = followed(node);
+  const root = resolveAlias(node);
   if (isNull(root) && isAtLeastMinor(context.minor, '1.12')) return undefined;
   if (root.kind !== 'map') throw new IchorError('invalid-input', `line ${root.at.line}: a document must be a map`);
   const id = `${textAt(root, 'apiVersion')}/${textAt(root, 'kind') || LEGACY_KIND}/${textAt(root, 'name')}`;
@@ -148,7 +148,7 @@ export function withValue(document: TypedDocument, value: GoStruct): TypedDocume
 export function textAt(root: YamlNode, key: string): string {
   const value = entryOf(root, key);
   if (value === undefined) return '';
-  const target = followed(value);
+  const target = resolveAlias(value);
   return target.kind === 'scalar' && target.resolved.kind !== 'null' ? target.text : '';
 }
 
@@ -178,7 +178,7 @@ function typeOfKind(kind: string, table: DocumentTable): { readonly typeName: st
 
 /** Keeps the source order, because the document's type is unknown. */
 function verbatim(node: YamlNode): Emittable {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind === 'seq') return { kind: 'seq', items: target.items.map(verbatim) };
   if (target.kind === 'map')
     return { kind: 'map', entries: target.entries.map(({ key, value }) => [verbatim(key), verbatim(value)] as const) };

@@ -188,7 +188,7 @@ function unescape(text: string, part: Part): string {
       continue;
     }
     const code = Number.parseInt(source.toString('latin1', at + 1, at + 3), 16);
-    if (isHost && !mayStandEscaped(code, part)) throw bad(text, 'its host holds an escape that hosts may not hold');
+    if (isHost && !mayBeEscaped(code, part)) throw bad(text, 'its host holds an escape that hosts may not hold');
     bytes.push(code);
     at += 2;
   }
@@ -196,7 +196,7 @@ function unescape(text: string, part: Part): string {
 }
 
 /** In a host only bytes beyond ASCII and the percent sign may be escaped; in a zone, also characters that need no escape, and a space. */
-function mayStandEscaped(code: number, part: Part): boolean {
+function mayBeEscaped(code: number, part: Part): boolean {
   if (code === 0x25) return true;
   if (part === 'host') return code >= 0x80;
   return code === 0x20 || (code < 0x80 && ALLOWED[part].test(String.fromCharCode(code)));

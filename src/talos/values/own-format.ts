@@ -7,26 +7,26 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { TypeShape } from '../documents/tables.ts';
 import type { Emittable } from '../yaml/emit.ts';
-import { fieldWord, followed } from '../yaml/node.ts';
+import { keyAsFieldName, resolveAlias } from '../yaml/node.ts';
 import type { AliasNode, ScalarNode, YamlNode } from '../yaml/node.ts';
 import { formatGoUrl, parseGoUrl } from './go-url.ts';
 import { canonicalAddress, canonicalAddressPort, canonicalPrefix } from './ip-text.ts';
-import { refuseTwice, vanishes } from './read-any.ts';
+import { rejectDuplicateKeys, isDroppedMergeValue } from './read-any.ts';
 import { mismatch, readInteger, readText } from './read-scalar.ts';
 import { humanDiskSize, isPercentage, parseByteSize } from './sizes.ts';
 import type { GoStruct, GoValue } from './value.ts';
 
-export interface OwnType {
+export interface CustomType {
   readonly name: string;
   readonly shape: TypeShape;
   readonly minor: TalosMinor;
 }
 
-export function readOwn(type: OwnType, node: YamlNode): GoValue {
-  const target = followed(node);
+export function readCustomType(type: CustomType, node: YamlNode): GoValue {
+  const target = resolveAlias(node);
   const name = bareName(type);
   if (name.startsWith('PEMEncoded')) return readCertificate(name, target, type.minor);
-  if (name === 'PortRange' && vanishes(target, type.minor)) return '0-0';
+  if (name === 'PortRange' && isDroppedMergeValue(target, type.minor)) return '0-0';
   if (name === 'ArgValue') return readArgument(target, type);
   if (target.kind !== 'scalar') return readUnderlying(type, target);
   if (type.shape.ownWrite) return readInteger(type.shape.go, target, type.minor);
@@ -38,7 +38,7 @@ export function readOwn(type: OwnType, node: YamlNode): GoValue {
 const STRUCTS: ReadonlySet<string> = new Set(['Addr', 'Prefix', 'AddrPort', 'Expression', 'ByteSize', 'Size']);
 
 /** The libraries of 1.11 and 1.12 know a type's own text format for scalars only: maps and lists are read as the Go type underneath. */
-function readUnderlying(type: OwnType, node: Exclude<YamlNode, AliasNode | ScalarNode>): GoValue {
+function readUnderlying(type: CustomType, node: Exclude<YamlNode, AliasNode | ScalarNode>): GoValue {
   const name = bareName(type);
   if (!isAtLeastMinor(type.minor, '1.13')) {
     if (node.kind === 'map' && node.entries.length === 0 && STRUCTS.has(name)) return zeroOf(type);
@@ -48,7 +48,7 @@ function readUnderlying(type: OwnType, node: Exclude<YamlNode, AliasNode | Scala
 }
 
 function hexOf(items: readonly YamlNode[], minor: TalosMinor): string {
-  const bytes = items.map(followed).flatMap((item) => {
+  const bytes = items.map(resolveAlias).flatMap((item) => {
     if (item.kind !== 'scalar') throw mismatch(item, 'a number of type uint8');
     return item.resolved.kind === 'null' ? [] : [readInteger('uint8', item, minor)];
   });
@@ -56,22 +56,22 @@ function hexOf(items: readonly YamlNode[], minor: TalosMinor): string {
 }
 
 /** The value of a field that was not written. */
-export function zeroOf(type: OwnType): GoValue {
-  if (type.shape.values.length > 0) return zeroWord(type);
+export function zeroOf(type: CustomType): GoValue {
+  if (type.shape.values.length > 0) return zeroEnumValue(type);
   if (type.shape.go === 'uint64' || type.shape.go === 'uint32') return 0n;
   if (bareName(type) === 'Size') return { kind: 'size', bytes: null, percentage: null };
   return TEXTS_WITHOUT_NIL.has(bareName(type)) ? '' : null;
 }
 
-export function isZeroOwn(type: OwnType, value: GoValue): boolean {
+export function isZeroCustomType(type: CustomType, value: GoValue): boolean {
   if (value === null) return true;
   if (typeof value === 'bigint') return value === 0n;
-  if (typeof value === 'string') return value === '' || (type.shape.values.length > 0 && value === zeroWord(type));
+  if (typeof value === 'string') return value === '' || (type.shape.values.length > 0 && value === zeroEnumValue(type));
   if (typeof value === 'object' && value.kind === 'size') return value.bytes === null && value.percentage === null;
   return false;
 }
 
-export function writeOwn(type: OwnType, value: GoValue): Emittable {
+export function writeCustomType(type: CustomType, value: GoValue): Emittable {
   if (type.shape.ownWrite) return { kind: 'plain', text: `0o${typeof value === 'bigint' ? value.toString(8) : '0'}` };
   const name = bareName(type);
   if (name === 'ArgValue') return writeArgument(value);
@@ -93,7 +93,7 @@ const TEXTS_WITHOUT_NIL: ReadonlySet<string> = new Set([
 ]);
 
 /** Strips the Go package, which changes between minors (`network.Prefix`, `meta.Prefix`). */
-function bareName(type: OwnType): string {
+function bareName(type: CustomType): string {
   return type.name.slice(type.name.indexOf('.') + 1);
 }
 
@@ -144,12 +144,12 @@ function checked<Value extends GoValue>(node: YamlNode, value: Value | undefined
 /** Enumerations without a zero member. Their unset value prints as `Name(0)`. */
 const WITHOUT_ZERO: ReadonlySet<string> = new Set(['Protocol', 'VLANProtocol', 'WOLMode']);
 
-function zeroWord(type: OwnType): string {
+function zeroEnumValue(type: CustomType): string {
   const name = bareName(type);
   return WITHOUT_ZERO.has(name) ? `${name}(0)` : (type.shape.values[0] ?? '');
 }
 
-function readEnumeration(type: OwnType, node: ScalarNode): string {
+function readEnumeration(type: CustomType, node: ScalarNode): string {
   const name = bareName(type);
   const { values } = type.shape;
   const { text } = node;
@@ -218,11 +218,13 @@ function writePorts(range: string): Emittable {
 
 // --- arguments ---
 
-function readArgument(node: YamlNode, { minor, shape }: OwnType): GoValue {
+function readArgument(node: YamlNode, { minor, shape }: CustomType): GoValue {
   if (node.kind === 'scalar') return readText(node, minor);
   if (shape.refusesLists === true) throw mismatch(node, 'one text, in this patch release,');
   if (node.kind !== 'seq') throw mismatch(node, 'a text or a list of texts');
-  const items = node.items.map(followed).filter((item) => !(item.kind === 'scalar' && item.resolved.kind === 'null'));
+  const items = node.items
+    .map(resolveAlias)
+    .filter((item) => !(item.kind === 'scalar' && item.resolved.kind === 'null'));
   return {
     kind: 'list',
     items: items.map((item) => (item.kind === 'scalar' ? readText(item, minor) : checked(item, undefined, 'a text'))),
@@ -248,14 +250,14 @@ const REDACTED = '******';
 function readCertificate(name: string, node: YamlNode, minor: TalosMinor): GoStruct {
   const keys = name === 'PEMEncodedKey' ? ['key'] : name === 'PEMEncodedCertificate' ? ['crt'] : ['crt', 'key'];
   const fields = new Map<string, GoValue>(keys.map((key) => [key, '']));
-  if (vanishes(node, minor)) return { kind: 'struct', fields };
+  if (isDroppedMergeValue(node, minor)) return { kind: 'struct', fields };
   if (node.kind !== 'map') throw mismatch(node, 'a map with crt and key');
-  refuseTwice(node);
+  rejectDuplicateKeys(node);
   for (const { key, value } of node.entries) {
-    const word = fieldWord(key);
+    const word = keyAsFieldName(key);
     if (!fields.has(word))
       throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(word)} is unknown here`);
-    const target = followed(value);
+    const target = resolveAlias(value);
     if (target.kind !== 'scalar') throw mismatch(value, 'a base64 text');
     if (target.resolved.kind === 'null') continue;
     const text = readText(target, minor);

@@ -4,20 +4,20 @@
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
-import { followed } from '../yaml/node.ts';
+import { resolveAlias } from '../yaml/node.ts';
 import type { MapEntry, MapNode, ScalarNode, YamlNode } from '../yaml/node.ts';
 import type { GoValue } from './value.ts';
 
 export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind === 'scalar') return scalar(target);
   if (target.kind === 'seq') {
     return {
       kind: 'list',
-      items: target.items.filter((item) => !vanishes(item, minor)).map((item) => readAny(item, minor)),
+      items: target.items.filter((item) => !isDroppedMergeValue(item, minor)).map((item) => readAny(item, minor)),
     };
   }
-  const entries = mergedEntries(target).filter(({ value }) => !vanishes(value, minor));
+  const entries = mergedEntries(target).filter(({ value }) => !isDroppedMergeValue(value, minor));
   if (entries.every(({ key }) => key.kind === 'scalar' && key.resolved.kind === 'str')) {
     return { kind: 'map', entries: new Map(entries.map(({ key, value }) => [textOf(key), readAny(value, minor)])) };
   }
@@ -28,13 +28,13 @@ export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
 }
 
 /** True for an unquoted `<<` value, which the YAML library of 1.14 silently drops from free-form data. */
-export function vanishes(node: YamlNode, minor: TalosMinor): boolean {
-  return isAtLeastMinor(minor, '1.14') && isMergeKey(followed(node));
+export function isDroppedMergeValue(node: YamlNode, minor: TalosMinor): boolean {
+  return isAtLeastMinor(minor, '1.14') && isMergeKey(resolveAlias(node));
 }
 
 /** The entries of a map with those of `<<` merged in: the map's own keys win. */
 export function mergedEntries(node: MapNode): readonly MapEntry[] {
-  refuseTwice(node);
+  rejectDuplicateKeys(node);
   const merges = node.entries.filter(({ key }) => isMergeKey(key));
   if (merges.length === 0) return node.entries;
   const own = node.entries.filter(({ key }) => !isMergeKey(key));
@@ -55,7 +55,7 @@ export function isMergeKey(key: YamlNode): boolean {
 }
 
 /** Keys are compared by their text: 1 and "1" are the same. */
-export function refuseTwice(node: MapNode): void {
+export function rejectDuplicateKeys(node: MapNode): void {
   const seen = new Set<string>();
   for (const { key } of node.entries) {
     if (key.kind !== 'scalar') continue;
@@ -66,8 +66,8 @@ export function refuseTwice(node: MapNode): void {
 }
 
 function mergeSources(value: YamlNode): readonly MapNode[] {
-  const target = followed(value);
-  const sources = target.kind === 'seq' && value.kind !== 'alias' ? target.items.map(followed) : [target];
+  const target = resolveAlias(value);
+  const sources = target.kind === 'seq' && value.kind !== 'alias' ? target.items.map(resolveAlias) : [target];
   return sources.map((source) => {
     if (source.kind !== 'map')
       throw new IchorError('invalid-input', `line ${value.at.line}: << takes a map or a list of maps`);
@@ -80,7 +80,7 @@ function textOf(key: YamlNode): string {
 }
 
 function keyOf(key: YamlNode): GoValue {
-  const target = followed(key);
+  const target = resolveAlias(key);
   if (target.kind === 'scalar') return scalar(target);
   throw new IchorError('invalid-input', `line ${key.at.line}: a list or a map cannot be a key`);
 }

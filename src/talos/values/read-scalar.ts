@@ -79,12 +79,12 @@ function wholeNumber(name: string, node: ScalarNode, minor: TalosMinor): bigint 
   if (node.resolved.kind === 'int') return node.resolved.value;
   if (node.resolved.kind !== 'float') return undefined;
   const { value } = node.resolved;
-  if (!isAtLeastMinor(minor, '1.13')) return cut(value, name.startsWith('u'));
+  if (!isAtLeastMinor(minor, '1.13')) return truncateFloat(value, name.startsWith('u'));
   return Number.isInteger(value) ? BigInt(value) : undefined;
 }
 
 /** Talos 1.11 and 1.12 check only the upper bound. Below the lower bound, Go's conversion wraps around on amd64. */
-function cut(value: number, isUnsigned: boolean): bigint | undefined {
+function truncateFloat(value: number, isUnsigned: boolean): bigint | undefined {
   const limit = isUnsigned ? 2 ** 64 : 2 ** 63;
   if (Number.isNaN(value) || value > limit) return undefined;
   const wrapped = isUnsigned ? 2n ** 63n : -(2n ** 63n);

@@ -6,10 +6,10 @@ import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
-import { fieldWord, followed, isNull } from '../yaml/node.ts';
+import { keyAsFieldName, resolveAlias, isNull } from '../yaml/node.ts';
 import type { MapNode, YamlNode } from '../yaml/node.ts';
-import { readOwn } from './own-format.ts';
-import { isMergeKey, mergedEntries, readAny, refuseTwice, vanishes } from './read-any.ts';
+import { readCustomType } from './own-format.ts';
+import { isMergeKey, mergedEntries, readAny, rejectDuplicateKeys, isDroppedMergeValue } from './read-any.ts';
 import { mismatch, readScalar } from './read-scalar.ts';
 import type { GoStruct, GoValue } from './value.ts';
 import { isList, isStruct } from './value.ts';
@@ -24,7 +24,7 @@ export interface ReadContext {
 /** Returns undefined for a null if the type cannot be nil. */
 function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue | undefined {
   if (isNull(node)) return isNillable(type, context) ? null : undefined;
-  if (vanishes(node, context.minor) && !takesText(type, context)) return valueOfNothing(type, context);
+  if (isDroppedMergeValue(node, context.minor) && !takesText(type, context)) return droppedValue(type, context);
   switch (type.kind) {
     case 'any':
       return readAny(node, context.minor);
@@ -36,7 +36,7 @@ function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue
       return readMap(type.of, node, context);
     case 'scalar': {
       if (type.name === 'bytes') return readBytes(node, context);
-      const target = followed(node);
+      const target = resolveAlias(node);
       if (target.kind !== 'scalar') throw mismatch(node, wantedWord(type.name));
       return readScalar(type.name, target, context.minor);
     }
@@ -46,15 +46,15 @@ function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue
 }
 
 export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContext): GoStruct {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind !== 'map') throw mismatch(node, 'a map');
   if (shape.rest !== undefined && shape.fields.length === 0) return readFreeForm(shape.rest, target, context);
-  refuseTwice(target);
+  rejectDuplicateKeys(target);
   const fields = new Map<string, GoValue>();
   const unknown = new Map<string, GoValue>();
   const known = fieldsByKey(shape);
   for (const { key, value } of target.entries) {
-    const word = fieldWord(key);
+    const word = keyAsFieldName(key);
     const field = known.get(word);
     if (field === undefined) {
       if (!context.keepsUnknown) throw unknownKey(key, word);
@@ -102,17 +102,17 @@ function readNamed(name: string, shape: TypeShape, node: YamlNode, context: Read
     const list = readList(shape.element, node, context);
     return name.endsWith('.ClusterInlineManifests') ? trimmedManifests(list) : list;
   }
-  if (shape.ownFormat || shape.ownWrite) return readOwn({ name, shape, minor: context.minor }, node);
+  if (shape.ownFormat || shape.ownWrite) return readCustomType({ name, shape, minor: context.minor }, node);
   return readStruct(shape, node, context);
 }
 
 function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoValue {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind !== 'seq') throw mismatch(node, 'a list');
   const items: GoValue[] = [];
   for (const item of target.items) {
     if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(item);
-    if (vanishes(item, context.minor) && !takesText(element, context)) continue;
+    if (isDroppedMergeValue(item, context.minor) && !takesText(element, context)) continue;
     // Null elements are dropped, except in lists of pointers or lists, where they become nil.
     const read = readValue(element, item, context);
     if (read !== undefined) items.push(read);
@@ -121,12 +121,12 @@ function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoVal
 }
 
 function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValue {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind !== 'map') throw mismatch(node, 'a map');
   const entries = new Map<string, GoValue>();
   for (const { key, value } of mapEntries(element, target, context)) {
-    if (isNull(key) || (vanishes(value, context.minor) && !takesText(element, context))) continue;
-    const keyTarget = followed(key);
+    if (isNull(key) || (isDroppedMergeValue(value, context.minor) && !takesText(element, context))) continue;
+    const keyTarget = resolveAlias(key);
     if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a text as key');
     if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(value);
     const word = readScalar('string', keyTarget, context.minor);
@@ -139,7 +139,7 @@ function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValu
 /** In a typed map, `<<` is allowed only before 1.14, and only with an alias as its value. */
 function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapNode['entries'] {
   if (element.kind === 'any' || !node.entries.some(({ key }) => isMergeKey(key))) {
-    refuseTwice(node);
+    rejectDuplicateKeys(node);
     return element.kind === 'any' ? mergedEntries(node) : node.entries;
   }
   for (const { key, value } of node.entries) {
@@ -154,7 +154,7 @@ function readFreeForm(rest: TypeRef, node: MapNode, context: ReadContext): GoStr
   const fields = new Map<string, GoValue>();
   for (const { key, value } of mergedEntries(node)) {
     if (isNull(key)) continue;
-    const target = followed(key);
+    const target = resolveAlias(key);
     if (target.kind !== 'scalar') throw mismatch(key, 'a text as key');
     const word = readScalar('string', target, context.minor);
     if (typeof word === 'string') fields.set(word, readValue(rest, value, context) ?? null);
@@ -163,7 +163,7 @@ function readFreeForm(rest: TypeRef, node: MapNode, context: ReadContext): GoStr
 }
 
 function readBytes(node: YamlNode, context: ReadContext): GoValue {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind !== 'seq') throw mismatch(node, 'a list of numbers');
   return readList({ kind: 'scalar', name: 'uint8' }, target, context);
 }
@@ -186,7 +186,7 @@ function takesText(type: TypeRef, context: ReadContext): boolean {
 }
 
 /** The value left by a dropped `<<`. A pointer points to its type's zero value. */
-function valueOfNothing(type: TypeRef, context: ReadContext): GoValue | undefined {
+function droppedValue(type: TypeRef, context: ReadContext): GoValue | undefined {
   if (type.kind !== 'pointer') return undefined;
   if (type.of.kind === 'scalar' || type.of.kind === 'named') return zeroElement(type.of, context);
   return null;

@@ -5,7 +5,7 @@
 import type { TypeRef, TypeShape } from '../documents/tables.ts';
 import type { Emittable, EmittableBlock, EmittableMap } from '../yaml/emit.ts';
 import { compareKeys } from '../yaml/key-order.ts';
-import { writeOwn } from './own-format.ts';
+import { writeCustomType } from './own-format.ts';
 import { shapeNamed } from './read.ts';
 import { formatDuration } from './sizes.ts';
 import type { GoStruct, GoValue } from './value.ts';
@@ -85,7 +85,7 @@ function writeNamed(name: string, value: GoValue, context: WriteContext): Emitta
   const shape = shapeNamed(name, context.table);
   if (shape.element !== undefined)
     return writeContainer(shape.go === 'map' ? 'map' : 'list', shape.element, value, context);
-  if (shape.ownFormat || shape.ownWrite) return writeOwn({ name, shape, minor: context.minor }, value);
+  if (shape.ownFormat || shape.ownWrite) return writeCustomType({ name, shape, minor: context.minor }, value);
   if (typeof value === 'object' && value?.kind === 'struct') return writeStruct(shape, value, context);
   return writeStruct(shape, { kind: 'struct', fields: new Map() }, context);
 }

@@ -4,7 +4,7 @@
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../documents/tables.ts';
-import { isZeroOwn, zeroOf } from './own-format.ts';
+import { isZeroCustomType, zeroOf } from './own-format.ts';
 import { fieldsByKey, shapeNamed } from './read.ts';
 import type { GoStruct, GoValue } from './value.ts';
 import { EMPTY_STRUCT, isStruct } from './value.ts';
@@ -39,7 +39,7 @@ function isEmptyForYaml(type: TypeRef, value: GoValue, context: TypeContext): bo
   if (type.kind === 'named') {
     const shape = shapeNamed(type.name, context.table);
     if (shape.element === undefined && (shape.ownFormat || shape.ownWrite)) {
-      return isZeroOwn({ name: type.name, shape, minor: context.minor }, value);
+      return isZeroCustomType({ name: type.name, shape, minor: context.minor }, value);
     }
     if (isStruct(value)) return isEmptyStruct(type.name, shape, value, context);
   }

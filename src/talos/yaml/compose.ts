@@ -9,7 +9,7 @@ import type { Resolved } from './scalar.ts';
 import { malformed } from './malformed.ts';
 import type { AliasNode, MapEntry, NodePosition, ScalarNode, YamlNode } from './node.ts';
 import type { Directive } from './scan-properties.ts';
-import type { Sign, Token, TokenSource } from './scanner.ts';
+import type { SimpleTokenKind, Token, TokenSource } from './scanner.ts';
 import { YAML_LIMITS } from '../../base/yaml-text.ts';
 
 /** A document without any content gives a null scalar. */
@@ -249,7 +249,7 @@ class Composer {
     return { key, value: this.#flowValue(key.at, 'flow-map-end') };
   }
 
-  #flowValue(at: NodePosition, end: Sign): YamlNode {
+  #flowValue(at: NodePosition, end: SimpleTokenKind): YamlNode {
     if (!this.#is('value')) return nullNode(at);
     this.#at += 1;
     return this.#is('flow-entry', end) ? nullNode(at) : this.#node(false, false);
@@ -271,7 +271,7 @@ class Composer {
     return token;
   }
 
-  #expect(kind: Sign, why: string): void {
+  #expect(kind: SimpleTokenKind, why: string): void {
     if (!this.#is(kind)) this.#fail(why);
     this.#at += 1;
   }

@@ -50,19 +50,19 @@ export type YamlNode = ScalarNode | SequenceNode | MapNode | AliasNode;
 const NOWHERE: NodePosition = { line: 0, column: 0 };
 
 /** The node itself, or the target of the reference. */
-export function followed(node: YamlNode): Exclude<YamlNode, AliasNode> {
+export function resolveAlias(node: YamlNode): Exclude<YamlNode, AliasNode> {
   let current = node;
   while (current.kind === 'alias') current = current.target;
   return current;
 }
 
 export function isNull(node: YamlNode): boolean {
-  const target = followed(node);
+  const target = resolveAlias(node);
   return target.kind === 'scalar' && target.resolved.kind === 'null';
 }
 
 /** Returns a map key as a field name. Reading `resolved` throws if the key does not match its tag. */
-export function fieldWord(key: YamlNode): string {
+export function keyAsFieldName(key: YamlNode): string {
   if (key.kind !== 'scalar') return '';
   return key.resolved.kind === 'merge' ? '<<' : key.text;
 }

@@ -2,12 +2,12 @@
 import { NEWEST } from '../../catalog/versions.ts';
 import { dialectOf } from './dialect.ts';
 import { emit, type Emittable } from './emit.ts';
-import { followed, type YamlNode } from './node.ts';
+import { resolveAlias, type YamlNode } from './node.ts';
 import { resolvePlain, type Resolved } from './scalar.ts';
 
 /** Timestamps stay strings, and integers beyond 2^53 lose precision, as with `JSON.parse`. */
 export function plainValue(node: YamlNode): unknown {
-  const target = followed(node);
+  const target = resolveAlias(node);
   if (target.kind === 'seq') return target.items.map(plainValue);
   if (target.kind === 'map')
     return Object.fromEntries(target.entries.map(({ key, value }) => [String(plainValue(key)), plainValue(value)]));

@@ -31,7 +31,8 @@ export function isPrintable(character: string): boolean {
 }
 
 function wantedStyle(text: string, dialect: YamlDialect, isTagged: boolean): ScalarStyle {
-  if (text.includes('\n')) return dialect.quotesBlankBlocks && !isTagged && !hasInk(text) ? 'double' : 'literal';
+  if (text.includes('\n'))
+    return dialect.quotesBlankBlocks && !isTagged && !hasVisibleText(text) ? 'double' : 'literal';
   if (isTagged) return resolvePlain(text).kind === 'str' ? 'plain' : 'double';
   if (text === '<<') return dialect.quotesMergeWord ? dialect.oldWords : 'plain';
   if (isOldYamlWord(text)) return dialect.oldWords;
@@ -39,7 +40,7 @@ function wantedStyle(text: string, dialect: YamlDialect, isTagged: boolean): Sca
 }
 
 /** v4's `shouldUseLiteralStyle`: at least one character that is not white space. */
-function hasInk(text: string): boolean {
+function hasVisibleText(text: string): boolean {
   return text.length >= 2 && /[^\s\u0085]/u.test(text.replaceAll('\uFEFF', 'x'));
 }
 

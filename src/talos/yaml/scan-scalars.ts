@@ -11,14 +11,14 @@ export interface ScannedScalar {
   readonly isOverBreak: boolean;
 }
 
-export interface PlainPlace {
+export interface PlainScalarContext {
   /** The column that lines of the scalar must reach in block context. */
   readonly indent: number;
   readonly isInFlow: boolean;
   readonly rules: ScanRules;
 }
 
-export function scanPlain(cursor: Cursor, place: PlainPlace): ScannedScalar {
+export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedScalar {
   const gap = new Gap();
   let text = '';
   for (;;) {
@@ -37,7 +37,7 @@ export function scanPlain(cursor: Cursor, place: PlainPlace): ScannedScalar {
 }
 
 /** Scans up to the next white space or the end of the plain scalar. */
-function plainPiece(cursor: Cursor, { isInFlow, rules }: PlainPlace): string {
+function plainPiece(cursor: Cursor, { isInFlow, rules }: PlainScalarContext): string {
   const from = cursor.index;
   for (let code = cursor.code(); !isBlankOrEnd(code); code = cursor.code()) {
     if (code === 0x3a && isBlankOrEnd(cursor.code(1))) break;

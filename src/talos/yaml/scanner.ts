@@ -10,7 +10,7 @@ import type { ScanRules } from './scan-rules.ts';
 import { scanBlock, scanPlain, scanQuoted } from './scan-scalars.ts';
 
 export type Token = { readonly at: NodePosition } & (
-  | { readonly kind: Sign }
+  | { readonly kind: SimpleTokenKind }
   | { readonly kind: 'directive'; readonly directive: Directive }
   | { readonly kind: 'alias' | 'anchor'; readonly name: string }
   | { readonly kind: 'tag'; readonly tag: ScannedTag }
@@ -18,7 +18,7 @@ export type Token = { readonly at: NodePosition } & (
 );
 
 /** Tokens that have only a kind. Blocks begin and end by indentation. */
-export type Sign =
+export type SimpleTokenKind =
   | 'document-start'
   | 'document-end'
   | 'block-sequence'
@@ -175,7 +175,7 @@ class Scanner implements TokenSource {
     else this.#tokens.push({ kind: character === '*' ? 'alias' : 'anchor', at, name: scanAnchor(cursor, this.#rules) });
   }
 
-  #openFlow(kind: Sign): void {
+  #openFlow(kind: SimpleTokenKind): void {
     this.#possibleKey();
     this.#keys.push(undefined);
     if (this.#keys.length > DEEPEST) this.#cursor.fail('it is nested too deeply');
@@ -183,7 +183,7 @@ class Scanner implements TokenSource {
     this.#pushToken(kind, 1);
   }
 
-  #closeFlow(kind: Sign): void {
+  #closeFlow(kind: SimpleTokenKind): void {
     this.#forgetKey();
     if (this.#isInFlow()) this.#keys.pop();
     this.#isKeyAllowed = false;
@@ -249,7 +249,7 @@ class Scanner implements TokenSource {
     this.#tokens.push({ kind: 'directive', at, directive: scanDirective(this.#cursor, this.#rules) });
   }
 
-  #marker(kind: Sign): void {
+  #marker(kind: SimpleTokenKind): void {
     this.#closeBlocks(-1);
     this.#forgetKey();
     this.#isKeyAllowed = false;
@@ -280,7 +280,7 @@ class Scanner implements TokenSource {
     this.#keys[this.#keys.length - 1] = undefined;
   }
 
-  #openBlock(column: number, index: number, kind: Sign, at: NodePosition): void {
+  #openBlock(column: number, index: number, kind: SimpleTokenKind, at: NodePosition): void {
     if (this.#isInFlow() || this.#indent >= column) return;
     this.#indents.push(this.#indent);
     if (this.#indents.length > DEEPEST) this.#cursor.fail('it is nested too deeply');
@@ -296,7 +296,7 @@ class Scanner implements TokenSource {
     }
   }
 
-  #pushToken(kind: Sign, length: number): void {
+  #pushToken(kind: SimpleTokenKind, length: number): void {
     this.#tokens.push({ kind, at: this.#position() });
     this.#cursor.skip(length);
   }

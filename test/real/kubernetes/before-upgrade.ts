@@ -5,7 +5,7 @@ import { removedResources } from '../../../src/catalog/kubernetes-apis.ts';
 import { drainNode } from '../../../src/kubernetes/drain/drain.ts';
 import { readLoad } from '../../../src/kubernetes/drain/load.ts';
 import { previewDrain } from '../../../src/kubernetes/drain/preview.ts';
-import { readShape, whyWorse } from '../../../src/kubernetes/gates/as-before.ts';
+import { readWorkloadSnapshot, whyWorse } from '../../../src/kubernetes/gates/as-before.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { observationOf } from '../../../src/observe/facts/kubernetes.ts';
 import { readRemovedObjects } from '../../../src/observe/observer/removed-objects.ts';
@@ -37,7 +37,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
     };
     return write('apps/v1', 'Deployment', name, { spec: { selector: { matchLabels: labels }, template } });
   };
-  const shape = () => readShape(session, { node: 'slow' });
+  const shape = () => readWorkloadSnapshot(session, { node: 'slow' });
   const drain = async (name: string, speed: number) => {
     await objects.merge({ ...NODES, name }, { spec: { unschedulable: true } });
     return drainNode(name, { clock: createScaledClock(speed), objects: () => objects, signal, report() {} });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createFileStore } from '../../../src/store/file-store.ts';
 import type { Surroundings } from '../../../src/app/environment/surroundings.ts';
 import type { Clock } from '../../../src/base/system.ts';
-import { runWords } from '../../../src/cli/application.ts';
+import { runCommandLine } from '../../../src/cli/application.ts';
 import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';
 import { Timers } from '../../../src/sim/clock/timers.ts';
 import type { SimulatedProxmox } from '../../../src/sim/proxmox/proxmox.ts';
@@ -50,7 +50,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
     surroundings: surroundingsOf(place, () => isKilled),
   };
   return {
-    ended: runWords(args, context).then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
+    ended: runCommandLine(args, context).then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
     kill(signal) {
       isKilled ||= signal === 'SIGKILL';
       stop.abort();

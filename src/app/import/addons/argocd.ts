@@ -8,7 +8,7 @@ import { listAt, mapAt, textAt, valueAt } from '../../../talos/effective/words.t
 import { repositoryKeys } from './git-login.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, secretData, type AddonReading } from './reading.ts';
-import { mirrorKeys, noteOtherPlace, readRunningChart } from './running-chart.ts';
+import { mirrorKeys, noteRenamedRelease, readRunningChart } from './running-chart.ts';
 
 const SECRET_TYPE = 'argocd.argoproj.io/secret-type';
 const CARRIED = new Set(['repoURL', 'path', 'targetRevision', 'directory.recurse']);
@@ -57,7 +57,7 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
 async function readSource(reading: AddonReading, controller: LiveObject): Promise<Fields> {
   const chart = await readRunningChart(reading, controller, 'argo-cd');
   const version = chart?.version ?? /^argo-cd-(\d[^_]*)/.exec(controller.metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
-  noteOtherPlace(reading, controller, chart?.release ?? 'argocd', 'argocd/argocd');
+  noteRenamedRelease(reading, controller, chart?.release ?? 'argocd', 'argocd/argocd');
   if (chart === undefined)
     reading.note(
       'lost',

@@ -8,7 +8,7 @@ import { mapAt, textAt, valueAt } from '../../../talos/effective/words.ts';
 import { valuesFromObjects } from './cilium-config.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, type AddonReading } from './reading.ts';
-import { mirrorKeys, noteOtherPlace, readRunningChart } from './running-chart.ts';
+import { mirrorKeys, noteRenamedRelease, readRunningChart } from './running-chart.ts';
 
 interface Agent {
   readonly product: string;
@@ -43,7 +43,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     (textAt(values, 'encryption', 'type') ?? 'ipsec') === 'ipsec'
   )
     note('check', 'IPsec', 'the agents of a new cluster need the Secret with its keys: list it under `keep.secrets`');
-  noteOtherPlace(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
+  noteRenamedRelease(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
   await noteOwnObjects(reading, 'cilium.io', [
     'ciliumloadbalancerippools',
     'ciliuml2announcementpolicies',
@@ -121,7 +121,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
     return undefined;
   }
   // Pod Security refuses a CNI's pods in any other new namespace.
-  noteOtherPlace(reading, workload, chart.release, `kube-system/${product}`);
+  noteRenamedRelease(reading, workload, chart.release, `kube-system/${product}`);
   return {
     chart: { name, repository, version: chart.version, values: publicValues(reading, chart.values, chart.secrets) },
   };

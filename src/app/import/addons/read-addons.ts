@@ -56,7 +56,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
       reading.note('check', 'none', 'no known CNI is running; name yours here, or a rebuild installs none');
     return undefined;
   }
-  if (kind === 'none' && second === undefined) return unlessOfTalos(reading, first);
+  if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);
   const other = second === undefined ? 'the machine configs ask for flannel' : `${second.product} runs too`;
   reading.note('lost', first.product, `${other}, and the file takes one CNI`);
   return undefined;
@@ -70,10 +70,10 @@ function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | und
   const other = tools.find(({ product }) => product !== tool?.product);
   if (other !== undefined)
     reading.note('lost', other.product, `${tool?.product} runs too, and the file takes one tool`);
-  return tool && unlessOfTalos(reading, tool);
+  return tool && unlessInstalledByTalos(reading, tool);
 }
 
-function unlessOfTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
+function unlessInstalledByTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
   if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
   note('check', found.product, 'a manifest in the patches installs it, so a rebuild gets the version of that manifest');
   return undefined;

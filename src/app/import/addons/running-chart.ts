@@ -162,7 +162,7 @@ export function mirrorKeys(location: ChartLocation | undefined, published: strin
 }
 
 /** Notes that a rebuild would use Ichor's fixed release name and namespace instead of the current ones. */
-export function noteOtherPlace({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
+export function noteRenamedRelease({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
   const place = `${workload.metadata.namespace}/${release}`;
   if (place !== own) note('changed', `the release ${place}`, `a rebuild from the file's values installs it as ${own}`);
 }

@@ -4,7 +4,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import { NEWEST, releaseOf } from '../../../catalog/versions.ts';
 import { generateBundle, parseBundle } from '../../../secrets/bundle.ts';
-import { checkBundle, refuseAsTalos, refuseServiceAccountKey } from '../../../secrets/bundle-check.ts';
+import { checkBundle, assertTalosAcceptsBundle, assertValidServiceAccountKey } from '../../../secrets/bundle-check.ts';
 import { createPrivateFile, ensurePrivateFolder, replacePrivateFile } from '../../../secrets/private-file.ts';
 import { createTalosContext } from '../../../secrets/talosconfig.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
@@ -17,8 +17,8 @@ import { VANILLA_SCHEMATIC_ID } from '../../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../../context.ts';
 import { readInput, readPatches } from '../../input.ts';
-import { withVisible } from '../../invisible.ts';
-import { print, say, talkColours } from '../../output.ts';
+import { reportingInvisibleCharacters } from '../../invisible.ts';
+import { print, say, stderrColours } from '../../output.ts';
 import { checkEndpoint } from './endpoint.ts';
 import { renderConfigFinding } from './finding-line.ts';
 import { destinationsOf, type OutputType } from './generate-output.ts';
@@ -98,8 +98,8 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
     return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }
   const bundle = parseBundle(await openedText(context, flags.withSecrets), flags.withSecrets);
-  refuseAsTalos(bundle, flags.withSecrets);
-  refuseServiceAccountKey(bundle, flags.withSecrets);
+  assertTalosAcceptsBundle(bundle, flags.withSecrets);
+  assertValidServiceAccountKey(bundle, flags.withSecrets);
   for (const { message } of checkBundle(bundle, { now: wallClock.date() }))
     say(context, `warning: ${flags.withSecrets}: ${message}`);
   return bundle;
@@ -121,7 +121,7 @@ function defaultInstaller(talos: string): string {
 }
 
 function optionsOf(flags: GenerateFlags, talos: string) {
-  const mirrors = said(flags.registryMirror).map((mirror) => {
+  const mirrors = nonEmptyEntries(flags.registryMirror).map((mirror) => {
     const [host, url] = [mirror.slice(0, mirror.indexOf('=')), mirror.slice(mirror.indexOf('=') + 1)];
     if (!mirror.includes('=')) throw new IchorError('invalid-input', `expected HOST=URL, got "${mirror}"`);
     return [host, url] as const;
@@ -132,7 +132,7 @@ function optionsOf(flags: GenerateFlags, talos: string) {
     installDisk: flags.installDisk,
     findsLinks: true,
     installImage: flags.installImage ?? defaultInstaller(talos),
-    certSANs: said(flags.additionalSans),
+    certSANs: nonEmptyEntries(flags.additionalSans),
     ...(flags.dnsDomain === undefined ? {} : { dnsDomain: flags.dnsDomain }),
     ...(byHost.size === 0 ? {} : { registryMirrors: Object.fromEntries(byHost) }),
     discovery: flags.withClusterDiscovery,
@@ -142,7 +142,7 @@ function optionsOf(flags: GenerateFlags, talos: string) {
 }
 
 /** Drops empty entries, which a script passes with an unset `"$SANS"`. */
-function said(list: readonly string[] = []): readonly string[] {
+function nonEmptyEntries(list: readonly string[] = []): readonly string[] {
   return list.filter((text) => text !== '');
 }
 
@@ -154,9 +154,11 @@ async function patched(
 ): Promise<string> {
   if (patches.length === 0) return config;
   const texts = await readPatches(context, patches);
-  const result = withVisible(context, texts, () => patchConfig(config, texts, talos, { readsResult: true }));
+  const result = reportingInvisibleCharacters(context, texts, () =>
+    patchConfig(config, texts, talos, { readsResult: true }),
+  );
   for (const warning of result.warnings) say(context, `warning: ${warning.message}`);
   for (const notice of result.notices)
-    say(context, renderConfigFinding({ ...notice, position: undefined }, 'patches', talkColours(context)));
+    say(context, renderConfigFinding({ ...notice, position: undefined }, 'patches', stderrColours(context)));
   return result.text;
 }

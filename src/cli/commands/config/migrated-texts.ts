@@ -30,7 +30,7 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
       own,
       notices: notice(`${why}. Give this patch to the control planes alone: --config-patch-control-plane`),
     };
-  const file = besideOf(own.file);
+  const file = controlPlaneFileName(own.file);
   return {
     own: { ...own, text: all },
     controlPlanes: { file, before: '', text: controlPlanes },
@@ -41,7 +41,7 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
 }
 
 /** `all.yaml` → `all.controlplane.yaml` */
-function besideOf(file: string): string {
+function controlPlaneFileName(file: string): string {
   if (file === '-') return 'controlplane.yaml';
   const ending = extname(file);
   return join(dirname(file), `${basename(file, ending)}.controlplane${ending === '' ? '.yaml' : ending}`);

@@ -2,7 +2,7 @@ import { validateConfig } from '../../../talos/validate/validate.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import { readInput } from '../../input.ts';
-import { dataColours, print, printJson } from '../../output.ts';
+import { stdoutColours, print, printJson } from '../../output.ts';
 import { renderConfigFinding } from './finding-line.ts';
 import type { ValidateFlags } from './route.ts';
 
@@ -17,7 +17,7 @@ export async function runValidate(this: IchorContext, flags: ValidateFlags, file
   if (flags.output === 'json') {
     printJson(this, { file, ok, findings });
   } else {
-    const colours = dataColours(this);
+    const colours = stdoutColours(this);
     for (const finding of findings) print(this, renderConfigFinding(finding, file, colours));
     print(this, `${file} is ${ok ? '' : 'not '}valid for ${flags.mode} mode on Talos ${flags.talos}`);
   }

@@ -17,7 +17,7 @@ import { createBundleServer } from '../../../images/bundle/serve.ts';
 import { createAssetCache } from '../../../images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../../images/factory/client.ts';
 import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
-import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
 import { PUBLIC_FACTORY } from '../../../images/urls.ts';
 import { map, objects as list, text } from '../../../kubernetes/objects.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
@@ -26,7 +26,7 @@ import { askerOf } from '../../cluster/approval.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
-import { tellProgress } from '../../image-fetcher.ts';
+import { createProgressPrinter } from '../../image-fetcher.ts';
 import { listenAddress } from '../../listen.ts';
 import { print, printJson, say } from '../../output.ts';
 import type { BundleCreateFlags, BundleServeFlags } from './bundle.ts';
@@ -41,7 +41,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);
   const assets = flags.asset ?? assetsOf(nodes);
   const wanted = nodes.flatMap((node) =>
-    [installerWish(cluster, node), mediaWish(cluster, node)].map((wish) => ({ ...wish, installs: false })),
+    [requiredInstaller(cluster, node), requiredMedia(cluster, node)].map((wish) => ({ ...wish, installs: false })),
   );
   await provide(
     this,
@@ -70,7 +70,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
       ],
       signal: this.signal,
       onStep: (text) => say(this, text),
-      onProgress: tellProgress(this),
+      onProgress: createProgressPrinter(this),
     },
   );
   const sizeBytes = sizeOf(bundle);

@@ -6,7 +6,7 @@ import { contentGaps, nodeImageDrift } from '../../../lifecycle/config/index.ts'
 import { requireCluster } from '../../cluster-file.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
-import { dataColours, print, printJson } from '../../output.ts';
+import { stdoutColours, print, printJson } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { DiffFlags } from './route.ts';
 
@@ -38,7 +38,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
     });
     if (flags.output === 'json') printJson(this, { nodes });
     else {
-      const colours = dataColours(this);
+      const colours = stdoutColours(this);
       const lines = nodes.map(({ node, image, gaps }) => {
         if (gaps.length > 0) return `${colours.yellow('!')} ${node}: runs the wanted image, but ${gaps.join('; ')}`;
         if (image.kind === 'same') return `${colours.green('=')} ${node}: runs the wanted image`;

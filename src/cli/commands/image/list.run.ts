@@ -6,7 +6,7 @@ import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { partText } from '../../cluster/explain-term.ts';
 import { firstBootImageOf, imageOf, mediaImageOf } from '../../../images/node-image.ts';
-import { dataColours, print, printJson } from '../../output.ts';
+import { stdoutColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
 import type { ImageFlags } from './route.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
@@ -64,7 +64,7 @@ export async function runExplainImage(this: IchorContext, flags: ImageFlags): Pr
     });
     return;
   }
-  const colours = dataColours(this);
+  const colours = stdoutColours(this);
   print(
     this,
     images

@@ -1,7 +1,7 @@
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { provide } from '../../../app/runs/image-factory.ts';
-import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';
@@ -18,7 +18,7 @@ export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise
     ask: askerOf(this),
     isSimulated: simulated !== undefined,
   };
-  const wanted = nodes.flatMap((node) => [installerWish(cluster, node), mediaWish(cluster, node)]);
+  const wanted = nodes.flatMap((node) => [requiredInstaller(cluster, node), requiredMedia(cluster, node)]);
   await provide(this, cluster, { access, wanted }, this.signal);
   say(this, `The images of ${nodes.map(({ name }) => name).join(', ')} can be pulled.`);
 }

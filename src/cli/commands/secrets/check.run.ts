@@ -14,7 +14,7 @@ import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
 import { readInput } from '../../input.ts';
-import { dataColours, printJson, printProse } from '../../output.ts';
+import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
 
 const run = promisify(execFile);
@@ -38,7 +38,7 @@ export async function runCheckSecrets(
   if (flags.output === 'json') {
     printJson(this, { ok: !isBad, findings });
   } else {
-    if (findings.length > 0) printProse(this, renderFindings(findings, dataColours(this)));
+    if (findings.length > 0) printProse(this, renderFindings(findings, stdoutColours(this)));
     printProse(this, countFindings(findings));
   }
   if (isBad) throw new Exit(1);

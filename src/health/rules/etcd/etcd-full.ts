@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { hasAlarm, sizeOf } from '../../facts.ts';
+import { hasAlarm, etcdSizeLines } from '../../facts.ts';
 import { onCluster, planesOf } from '../../search.ts';
 
 export const etcdFull: Rule = {
@@ -17,7 +17,7 @@ export const etcdFull: Rule = {
       hasAlarm(evidence, 'NOSPACE') && {
         evidence: [
           'etcd lists the alarm NOSPACE',
-          ...planesOf(evidence).flatMap((node) => sizeOf(node).map((size) => `${node.name}: ${size}`)),
+          ...planesOf(evidence).flatMap((node) => etcdSizeLines(node).map((size) => `${node.name}: ${size}`)),
         ],
       },
   ),

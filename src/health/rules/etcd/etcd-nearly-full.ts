@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { hasAlarm, sizeOf } from '../../facts.ts';
+import { hasAlarm, etcdSizeLines } from '../../facts.ts';
 import { hasRoom } from '../../../observe/facts/etcd-room.ts';
 
 const WARNING_SHARE = 0.8;
@@ -18,7 +18,10 @@ export const etcdNearlyFull: Rule = {
     const [size, quota] = [node.etcd?.sizeBytes ?? 0, node.config?.etcdQuotaBytes ?? Infinity];
     return (
       !hasAlarm(evidence, 'NOSPACE') &&
-      size > WARNING_SHARE * quota && { severity: hasRoom(size, quota) ? 'warning' : 'error', evidence: sizeOf(node) }
+      size > WARNING_SHARE * quota && {
+        severity: hasRoom(size, quota) ? 'warning' : 'error',
+        evidence: etcdSizeLines(node),
+      }
     );
   }),
 };

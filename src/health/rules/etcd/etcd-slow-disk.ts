@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastOf, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 
 export const etcdSlowDisk: Rule = {
   id: 'etcd-slow-disk',
@@ -15,7 +15,7 @@ export const etcdSlowDisk: Rule = {
     const slow = logOf(node, 'etcd', 10 * 60_000).filter((line) => line.includes('slow fdatasync'));
     return (
       slow.length >= 3 && {
-        evidence: [`${slow.length} writes took more than a second in ten minutes`, ...lastOf(slow, 1)],
+        evidence: [`${slow.length} writes took more than a second in ten minutes`, ...lastQuotedLines(slow, 1)],
       }
     );
   }),

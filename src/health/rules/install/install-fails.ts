@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastOf, onAnyNode } from '../../search.ts';
+import { lastQuotedLines, onAnyNode } from '../../search.ts';
 
 export const installFails: Rule = {
   id: 'install-fails',
@@ -11,5 +11,5 @@ export const installFails: Rule = {
   remedy:
     'Fix the error that the installer reports, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',
   texts: { other: ['is not empty, skipping install', 'failed to lock blockdevice'] },
-  find: onAnyNode(({ facts }) => ({ evidence: lastOf([facts.install?.failure ?? []].flat()) })),
+  find: onAnyNode(({ facts }) => ({ evidence: lastQuotedLines([facts.install?.failure ?? []].flat()) })),
 };

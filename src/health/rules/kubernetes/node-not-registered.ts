@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastOf, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 
 export const nodeNotRegistered: Rule = {
   id: 'node-not-registered',
@@ -29,7 +29,7 @@ export const nodeNotRegistered: Rule = {
   find: onNodes(
     (node) =>
       node.facts.kubernetesNode === null && {
-        evidence: ['the API server answers, and does not list it', ...lastOf(logOf(node, 'kubelet'), 1)],
+        evidence: ['the API server answers, and does not list it', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
       },
   ),
 };

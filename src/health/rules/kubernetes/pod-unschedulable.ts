@@ -1,4 +1,4 @@
-import type { Rule, Sighting } from '../../rule.ts';
+import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 
@@ -20,7 +20,7 @@ export const podUnschedulable: Rule = {
 };
 
 /** The scheduler counts untolerated taints, and does not name them. */
-function withTaints(seen: Sighting, { nodes }: Evidence): Partial<Sighting> {
+function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
   const tainted = nodes.flatMap(({ name, isControlPlane, facts }) =>
     isControlPlane ? [] : (facts.kubernetesNode?.taints ?? []).map((key) => `${name} has the taint ${key}`),
   );

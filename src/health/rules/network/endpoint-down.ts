@@ -1,8 +1,8 @@
-import type { Rule, Sighting } from '../../rule.ts';
+import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, nodeAt, onCluster, planesOf } from '../../search.ts';
 import type { ClientFailure } from '../../condition.ts';
 
-const WORDS: Partial<Record<ClientFailure, Pick<Sighting, 'message' | 'remedy'>>> = {
+const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
   unresolved: {
     message: "This computer cannot resolve the endpoint's name",
     remedy: 'Add a DNS record for it, or correct `endpoint` in the file.',
@@ -38,7 +38,7 @@ export const endpointDown: Rule = {
     const holder = isVip ? nodeAt(evidence, evidence.endpoint.host) : undefined;
     const isTaken = holder?.facts.apiServer?.isReady === true && (failure === 'refused' || failure === 'certificate');
     return {
-      ...WORDS[failure],
+      ...FAILURE_TEXTS[failure],
       ...(isTaken && {
         message: 'Another machine or a firewall answers for the VIP',
         remedy: `Look the VIP up with \`arp -a\`. If its MAC is not that of ${holder.name}, give that machine another address. Otherwise check the endpoint's port and the firewalls.`,

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
-import { blamed } from '../paths.ts';
+import { blameNodes } from '../paths.ts';
 
 export const kubespanFormerPeer: Rule = {
   id: 'kubespan-former-peer',
@@ -12,7 +12,7 @@ export const kubespanFormerPeer: Rule = {
   remedy: 'Wait: the discovery service forgets the old entry at most 30 minutes after the wipe.',
   fails: 'status',
   find: (evidence) =>
-    blamed(
+    blameNodes(
       evidence.nodes.flatMap(({ name: from, kubeSpanPeers = [] }) =>
         kubeSpanPeers
           .filter(({ state, isUnrouted }) => state === 'up' && isUnrouted === true)

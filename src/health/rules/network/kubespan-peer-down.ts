@@ -1,5 +1,5 @@
 import { namesOf, nodeNamed } from '../../search.ts';
-import { blamed } from '../paths.ts';
+import { blameNodes } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
 
 export const kubespanPeerDown: Rule = {
@@ -22,7 +22,7 @@ export const kubespanPeerDown: Rule = {
         return namesOf(evidence.nodes).includes(to) ? { from, to, endpoint } : [];
       }),
     );
-    return blamed(
+    return blameNodes(
       down,
       ({ from, to, endpoint }) => `${from} has no handshake with ${to}${endpoint && ` at ${endpoint}`}`,
     );

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
-import { blamed } from '../paths.ts';
+import { blameNodes } from '../paths.ts';
 
 export const kubespanPeerMissing: Rule = {
   id: 'kubespan-peer-missing',
@@ -25,7 +25,7 @@ export const kubespanPeerMissing: Rule = {
         to === from || tried.has(to) ? [] : { from, to, isListed: peers.some(({ name }) => name === to) },
       );
     });
-    return blamed(
+    return blameNodes(
       gaps,
       ({ from, to, isListed }) => `${from} ${isListed ? 'knows no endpoint of' : 'has not discovered'} ${to}`,
     );

@@ -1,5 +1,5 @@
 import { lossyPairs } from '../../facts.ts';
-import { blamed } from '../paths.ts';
+import { blameNodes } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
 
 export const packetLoss: Rule = {
@@ -12,7 +12,7 @@ export const packetLoss: Rule = {
   why: 'Connections lose packets and recover, again and again. A wrong MTU or a firewall would stop them for good.',
   remedy: "Check the node's cable, switch port and NIC driver, and whether its link is saturated.",
   find: (evidence) =>
-    blamed(
+    blameNodes(
       lossyPairs(evidence),
       ({ from, to, setbacks }) =>
         `connections from ${from} to ${to} lost packets ${setbacks} times within a few seconds`,

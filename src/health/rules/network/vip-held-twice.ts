@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { holdersOf } from '../../facts.ts';
+import { vipHolders } from '../../facts.ts';
 import { either, inFindings, onCluster } from '../../search.ts';
 
 export const vipHeldTwice: Rule = {
@@ -15,10 +15,10 @@ export const vipHeldTwice: Rule = {
   find: either(
     onCluster(
       (evidence) =>
-        holdersOf(evidence).length > 1 && {
+        vipHolders(evidence).length > 1 && {
           mayPass: true,
-          involves: holdersOf(evidence),
-          evidence: holdersOf(evidence).map((name) => `${name} has ${evidence.vip}`),
+          involves: vipHolders(evidence),
+          evidence: vipHolders(evidence).map((name) => `${name} has ${evidence.vip}`),
         },
     ),
     inFindings('vip-taken'),

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { holdersOf } from '../../facts.ts';
+import { vipHolders } from '../../facts.ts';
 import { isUp, namesOf, onCluster, planesOf } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 
@@ -18,7 +18,7 @@ export const vipNotHeld: Rule = {
     (evidence) =>
       evidence.vip !== undefined &&
       planesOf(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
-      holdersOf(evidence).length === 0 && {
+      vipHolders(evidence).length === 0 && {
         ...(isConfigured(evidence) && { mayPass: true, fails: 'run' }),
         involves: namesOf(planesOf(evidence)),
         evidence: [`no node that answers has the address ${evidence.vip}`],

@@ -1,5 +1,5 @@
 import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
-import { lastOf, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
 export const kubeletSilent: Rule = {
@@ -18,7 +18,7 @@ export const kubeletSilent: Rule = {
       ready === true &&
       ageMs > OVERDUE_MS &&
       isControlPlaneSettled(evidence) && {
-        evidence: [`its Lease was last renewed ${seconds(ageMs)} ago`, ...lastOf(logOf(node, 'kubelet'), 1)],
+        evidence: [`its Lease was last renewed ${seconds(ageMs)} ago`, ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
       }
     );
   }),

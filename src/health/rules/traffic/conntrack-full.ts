@@ -1,4 +1,4 @@
-import { lastOf, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
 export const conntrackFull: Rule = {
@@ -15,7 +15,7 @@ export const conntrackFull: Rule = {
     return {
       evidence: [
         ...(max > 0 && count > 0.95 * max ? [`it has ${count} of ${max} entries`] : []),
-        ...lastOf(logOf(node, 'kernel').filter(matches), 1),
+        ...lastQuotedLines(logOf(node, 'kernel').filter(matches), 1),
       ],
     };
   }),

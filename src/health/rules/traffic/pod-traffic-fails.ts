@@ -1,4 +1,4 @@
-import { blamed, failedPaths } from '../paths.ts';
+import { blameNodes, failedPaths } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
 
 export const podTrafficFails: Rule = {
@@ -11,5 +11,5 @@ export const podTrafficFails: Rule = {
   remedy:
     "Allow the CNI's traffic between the nodes (UDP 4789 for Talos' flannel, UDP 8472 for Cilium), and restart the CNI's agent on NODE.",
   find: (evidence) =>
-    blamed(failedPaths(evidence, 'pod'), ({ from, to }) => `a pod on ${from} gets no answer from a pod on ${to}`),
+    blameNodes(failedPaths(evidence, 'pod'), ({ from, to }) => `a pod on ${from} gets no answer from a pod on ${to}`),
 };

@@ -1,4 +1,4 @@
-import { blamed, failedPaths } from '../paths.ts';
+import { blameNodes, failedPaths } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
 
 export const podTransfersStall: Rule = {
@@ -10,7 +10,7 @@ export const podTransfersStall: Rule = {
   why: "The pods' MTU plus the tunnel's header is more than the network between the nodes carries.",
   remedy: "Lower the MTU of the nodes' links or of the CNI, and recreate the pods.",
   find: (evidence) =>
-    blamed(
+    blameNodes(
       failedPaths(evidence, 'large'),
       ({ from, to }) => `a pod on ${from} gets a small answer from a pod on ${to}, and no large one`,
     ),

@@ -106,7 +106,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const unready =
     installed?.unready[0] ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
-  if (agent === undefined && IS_KNOWN.has(step.args.product)) return pending(`the agent of ${title} to be made`);
+  if (agent === undefined && RECOGNISED_CNIS.has(step.args.product)) return pending(`the agent of ${title} to be made`);
   if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
   const { length } = kubernetes.value.nodes;
   // Without a node every DaemonSet is ready.
@@ -124,7 +124,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
 }
 
 /** CNIs whose agents Ichor recognises by name, even if an operator creates them. */
-const IS_KNOWN: ReadonlySet<string> = new Set(['cilium', 'calico']);
+const RECOGNISED_CNIS: ReadonlySet<string> = new Set(['cilium', 'calico']);
 
 function dueText(args: WantedAddon, state: AddonState): string {
   const { missing = [], handedOver = [] } = state.installed ?? {};

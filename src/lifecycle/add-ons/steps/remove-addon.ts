@@ -8,7 +8,7 @@ import { addonCall } from './install-addon.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
-import { asks, type Draft, type PlanInput } from '../../core/step/draft.ts';
+import { requestConsent, type Draft, type PlanInput } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
@@ -68,7 +68,7 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
     if (wanted.has(name) || size === handedOver.length) return [];
     if (name === 'cni') return [keptNetwork(addon)];
     const loss = `${title}, which the file does not name any more, is removed from the cluster`;
-    if (!asks(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
+    if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
       return [leftover(addon, undecidedFeatures(draft.input).includes(name))];
     removeAddon.add(draft, {
       item: name,

@@ -11,7 +11,7 @@ import {
 } from '../../../../test/support/step-table.ts';
 import type { Recipe } from '../../../addons/recipe.ts';
 import { read, type Observation } from '../../../observe/facts/observation.ts';
-import { planProof, tryAddon } from './try-addon.ts';
+import { planAddonTest, tryAddon } from './try-addon.ts';
 import { draftOf } from '../../core/step/draft.ts';
 
 const TRIED = { addon: 'nvidia', title: 'nvidia', what: 'a pod gets a GPU', nodes: ['gpu-1'] };
@@ -46,7 +46,7 @@ test('nodes are tried by the names that they have in Kubernetes', () => {
   const recipe = { name: 'nvidia', title: 'nvidia', proof } as unknown as Recipe;
   const draft = draftOf({ cluster, rendered: new Map(), observation, now: 0, digest: (text) => text });
 
-  planProof(draft, recipe);
+  planAddonTest(draft, recipe);
 
   expect(draft.steps.map(({ args }) => args['nodes'])).toEqual([['gpu-1']]);
 });

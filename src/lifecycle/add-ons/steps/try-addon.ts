@@ -99,7 +99,7 @@ function isHeldBack({ input: { cluster, observation } }: Draft, feature: string,
 }
 
 /** Plans the test of an add-on, unless someone else installed it. */
-export function planProof(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
+export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
   const { observation } = draft.input;
   if (proof === undefined) return;
   const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}` || id === `restart-addon/${name}`);

@@ -18,13 +18,13 @@ import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes
 import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
-import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
+import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
-import { metStranger } from '../../core/step/wrong-machine.ts';
+import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { checkLinks } from '../../network/index.ts';
 import { installLosses, installsToDisk } from '../../volumes/index.ts';
 import { diskFindings } from '../machine-checks.ts';
@@ -74,7 +74,7 @@ export const applyConfig = defineStep<ApplyStep>({
 });
 
 /** The config is sent twice at most: a power cut may explain one return to maintenance mode, but a second means that the install fails. */
-const MOST_SENT = 2;
+const MAX_SEND_ATTEMPTS = 2;
 
 function judge(step: ApplyStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const name = step.node;
@@ -85,7 +85,8 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
     case 'maintenance': {
       const hasRebooted = before !== undefined && isAnotherBoot(nodeIn(before, name), node);
       if (!hasRebooted || accepted === 0) return due(`${name} to leave maintenance`);
-      if (accepted < MOST_SENT) return due(`${name} to take its config once more: it fell back into maintenance`);
+      if (accepted < MAX_SEND_ATTEMPTS)
+        return due(`${name} to take its config once more: it fell back into maintenance`);
       return {
         kind: 'failed',
         code: 'failed',
@@ -95,7 +96,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
     }
     case 'foreign':
     case 'mistaken':
-      return metStranger(name, node.reached);
+      return failOnWrongMachine(name, node.reached);
     default:
       return accepted === 0 && before === undefined
         ? pending(
@@ -148,7 +149,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
       await assertLinks(context, node);
       const unread = await assertDisks(context, node, { config, identity });
       if (unread !== undefined) return { kind: 'retry', why: unread };
-      await rehearse(node, config);
+      await dryRunConfig(node, config);
       // `auto` is the one mode that every version takes in maintenance.
       await node.session.applyConfiguration({ config, mode: 'auto' }, node.options);
       return { kind: 'accepted' };
@@ -210,7 +211,7 @@ async function assertDisks(
   if (barring !== undefined)
     throw new IchorError('refused', barring.message, barring.hint === undefined ? {} : { hint: barring.hint });
   const { losses, names, unread } = installLosses(node, observed, config);
-  const missing = names.map((lost): ConsentWord => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
+  const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
   if (losses.length > 0 && missing.length > 0)
     throw new IchorError('refused', `${name} would lose ${losses.join(', ')}`, {
       hint: `If you want that, run it again with ${confirmText(missing)}.`,
@@ -221,7 +222,7 @@ async function assertDisks(
 }
 
 /** Asks the node itself to check the config. In maintenance Talos 1.12 and earlier accept a dry run but answer the same for any content. */
-async function rehearse({ name, session, options }: OpenNode, config: string): Promise<void> {
+async function dryRunConfig({ name, session, options }: OpenNode, config: string): Promise<void> {
   try {
     await session.applyConfiguration({ config, mode: 'auto', dryRun: true }, options);
   } catch (reason) {

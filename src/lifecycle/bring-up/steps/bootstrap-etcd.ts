@@ -9,7 +9,7 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { type NodeStep, type Step, type Texts } from '../../core/step/step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
-import { confirmText, type ConsentWord } from '../../core/consent/consent.ts';
+import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 
 /** `confirmed` lists the control planes that the user has declared permanently lost. */
 export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts };
@@ -102,10 +102,10 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
 /** Decides whether the observed state allows a bootstrap. The planner and the invariants also call this. */
 export function admitBootstrap(step: BootstrapStep, observation: Observation): Admission {
   const confirmed = new Set(step.args.confirmed);
-  const unknown = new Map<ConsentWord, string>();
+  const unknown = new Map<ConsentToken, string>();
   for (const name of step.args.controlPlanes) {
     const node = nodeIn(observation, name);
-    const standing = standingOf(node);
+    const standing = etcdPresence(node);
     // Never create a second etcd cluster. The step is done once the existing one answers.
     if (standing.kind === 'has-etcd')
       return {
@@ -133,12 +133,12 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
 
 const STEADY_STAGES = new Set(['booting', 'running']);
 
-type Standing =
+type EtcdPresence =
   | { readonly kind: 'no-etcd' }
   | { readonly kind: 'has-etcd'; readonly why: string }
   | { readonly kind: 'unknown'; readonly why: string };
 
-function standingOf(node: NodeObservation | undefined): Standing {
+function etcdPresence(node: NodeObservation | undefined): EtcdPresence {
   if (node === undefined) return { kind: 'unknown', why: 'not observed' };
   const reached = node.reached;
   if (reached.kind !== 'secure' && reached.kind !== 'maintenance') return { kind: 'unknown', why: reached.why };

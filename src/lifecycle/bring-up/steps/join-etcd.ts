@@ -6,7 +6,7 @@ import {
   type EtcdObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
-import { hasEtcd, isLeftLearner, isVoter } from '../../../observe/facts/node-state.ts';
+import { hasEtcd, isAbandonedLearner, isVoter } from '../../../observe/facts/node-state.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
@@ -39,14 +39,14 @@ function judge(step: NodeStep, observation: Observation): Judgement {
   }
 }
 
-type Of<Kind extends EtcdObservation['kind']> = Extract<EtcdObservation, { readonly kind: Kind }>;
+type EtcdOfKind<Kind extends EtcdObservation['kind']> = Extract<EtcdObservation, { readonly kind: Kind }>;
 
-function judgeAbsent(step: NodeStep, etcd: Of<'none'>, observation: Observation): Judgement {
+function judgeAbsent(step: NodeStep, etcd: EtcdOfKind<'none'>, observation: Observation): Judgement {
   if (etcd.hasLeft)
     return { kind: 'replan', why: `its etcd has left the cluster, and starts again only when the node reboots` };
   const left = observation.nodes.find(({ facts }) => {
     const other = valueOf(facts.etcd);
-    return other !== undefined && isLeftLearner(other, observation.at);
+    return other !== undefined && isAbandonedLearner(other, observation.at);
   });
   if (left !== undefined)
     return { kind: 'replan', why: `etcd takes one new member at a time, and ${left.node} stays a learner` };
@@ -74,8 +74,8 @@ function learnerIn({ nodes }: Observation): EtcdMember | undefined {
     .find(({ learner }) => learner);
 }
 
-function judgeLearner(step: NodeStep, etcd: Of<'member'>, observation: Observation): Judgement {
-  return isLeftLearner(etcd, observation.at)
+function judgeLearner(step: NodeStep, etcd: EtcdOfKind<'member'>, observation: Observation): Judgement {
+  return isAbandonedLearner(etcd, observation.at)
     ? {
         kind: 'replan',
         why: 'its etcd stays a learner, since Talos promotes one only until the node restarts; it has to join again',

@@ -1,6 +1,6 @@
 /** Waits until both Talos and Kubernetes report the node as ready. With `cni: none`, a Node that lacks only a CNI counts as joined. */
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
-import { earlierCluster, holdsOnText } from '../../../observe/facts/node-state.ts';
+import { earlierCluster, earlierClusterText } from '../../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
 import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
@@ -35,9 +35,9 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   // The planner missed this kubelet of an earlier cluster because the node or the API was unreachable.
   if (kubernetes.value === null && earlierCluster(node) !== undefined)
     return step.args.role === 'worker'
-      ? { kind: 'replan', why: holdsOnText(node) }
+      ? { kind: 'replan', why: earlierClusterText(node) }
       : pending(
-          `${step.node} to register: ${holdsOnText(node)}`,
+          `${step.node} to register: ${earlierClusterText(node)}`,
           `\`ichor talosctl ${shellWord(node.node)} -- service kubelet restart\` lets it register.`,
         );
   if (hasLostNode(node)) return { kind: 'replan', why: 'its Node is gone, and its kubelet does not register again' };

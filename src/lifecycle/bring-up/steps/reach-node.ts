@@ -7,11 +7,11 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { isForSending } from '../../config/index.ts';
+import { isSendable } from '../../config/index.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { defineStep, done, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import { metStranger } from '../../core/step/wrong-machine.ts';
+import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 export const reachNode = defineStep<NodeStep>({
@@ -38,7 +38,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
       return done(`answers at ${reached.address} with this cluster's certificates`);
     case 'foreign':
     case 'mistaken':
-      return metStranger(step.node, reached);
+      return failOnWrongMachine(step.node, reached);
     default:
       return awaitFirstAnswer(step.node, observed, monotonicTime(observation));
   }
@@ -50,6 +50,6 @@ function needsRepair({ facts }: NodeObservation): boolean {
   const isSent = (difference: ConfigDifference): boolean =>
     ['live', 'network'].includes(difference.effect?.kind ?? '') &&
     config !== undefined &&
-    isForSending(difference, config);
+    isSendable(difference, config);
   return valueOf(facts.stage)?.stage === 'booting' && config?.differences.some(isSent) === true;
 }

@@ -3,7 +3,7 @@
  * the machine would join the old cluster or none.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { earlierCluster, holdsOnText } from '../../../observe/facts/node-state.ts';
+import { earlierCluster, earlierClusterText } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { rebootNode } from '../../core/step/node-power.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
@@ -37,7 +37,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
     return pending(`${step.node} to answer again`, 'Its console shows the progress.');
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
-  if (earlierCluster(node) !== undefined) return due(`${step.node} to reboot: ${holdsOnText(node)}`);
+  if (earlierCluster(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);
   const joined = nodeReady.judge(step, observation);
   return joined.kind === 'done' ? done(`${rebootText(node, before)}; ${joined.evidence}`) : joined;
 }

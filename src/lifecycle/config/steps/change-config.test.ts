@@ -18,7 +18,7 @@ import {
 import { createDigest } from '../../../observe/machine-config/digest.ts';
 import { planCluster } from '../../apply/planner.ts';
 import { changeConfig } from './change-config.ts';
-import type { LatePart } from '../../../observe/facts/not-in-effect.ts';
+import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 
 const SYSCTL: ConfigDifference = {
   document: 'v1alpha1',
@@ -33,7 +33,7 @@ function config(...differences: readonly ConfigDifference[]) {
   return { config: read({ digest: 'a', wantedDigest: 'b', differences }, 'test') };
 }
 
-function late(...parts: readonly LatePart[]) {
+function late(...parts: readonly LaggingComponent[]) {
   return { notInEffect: read(parts, 'test') };
 }
 

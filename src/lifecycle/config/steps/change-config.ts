@@ -10,7 +10,7 @@ import { readLinks } from '../../../observe/facts/identity.ts';
 import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
-import { groupsOf, nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import { groupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -20,12 +20,12 @@ import {
   type Observation,
   type ObservedLink,
 } from '../../../observe/facts/observation.ts';
-import { wholeForm } from '../../../observe/machine-config/closest-variant.ts';
+import { fullVariant } from '../../../observe/machine-config/closest-variant.ts';
 import { settingDifferences, withSettings, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
-import { isImageOf, isOfTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
-import { inWordsOf } from '../../../observe/machine-config/mixed-words.ts';
+import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
+import { inWantedFormat } from '../../../observe/machine-config/mixed-words.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { whyNoTimeServer } from '../../../observe/probes/network-tests.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
@@ -38,9 +38,9 @@ import { changeNode, renderedConfig, type OpenNode } from '../../core/step/chang
 import { endRelease, moveVipAway } from '../move-vip.ts';
 import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { nodeImageDrift } from '../image-drift.ts';
-import { changeText, isForSending, isTaintOfRegistered } from '../config-differences.ts';
+import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
 import { factDigests, planned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { awaitReadBacks } from '../../core/step/read-backs.ts';
@@ -131,7 +131,7 @@ export function planConfigChanges(draft: Draft): void {
   let last: string | undefined;
   const groupOf = groupsOf(cluster, observation);
   const waves = new Map<number, string[]>();
-  for (const node of nodesInTurn(cluster, observation)) {
+  for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
@@ -140,7 +140,7 @@ export function planConfigChanges(draft: Draft): void {
         (unrest === undefined ||
           mayRepair(observed, difference) ||
           (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
-        !isTaintOfRegistered(node.role, difference) &&
+        !isRegistrationOnlyTaint(node.role, difference) &&
         !repeatsImage(draft, observed, difference) &&
         endpoint?.holds(difference) !== true &&
         !isPlannedChange(draft, node.name, difference),
@@ -160,14 +160,14 @@ export function planConfigChanges(draft: Draft): void {
   }
 }
 
-interface Due {
+interface PendingChange {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly differences: readonly ConfigDifference[];
   readonly after: readonly string[];
 }
 
-function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
+function planNode(draft: Draft, { node, observed, differences, after }: PendingChange): void {
   const restarts = restartedBy(differences, node, observed);
   const unreported = differences.filter((one) => one.effect?.kind !== 'restart' && reporterOf(one) === undefined);
   changeConfig.add(draft, {
@@ -178,7 +178,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: Due): vo
       restarts,
       ...(differences.some((one) => reporterOf(one) === 'node') && { writesNode: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
-      ...(node.role === 'controlplane' && differences.some(isOfTalosManifests) && { changesManifests: true }),
+      ...(node.role === 'controlplane' && differences.some(affectsTalosManifests) && { changesManifests: true }),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
     },
     because: 'its running config differs from the file',
@@ -201,12 +201,12 @@ function changesWithoutReboot(observed: NodeObservation, takesManifests: () => b
   if (config === undefined || !takesChanges(observed)) return [];
   return config.differences.filter(
     (difference) =>
-      (isForSending(difference, config) && isAtOnce(difference)) ||
-      (isOfTalosManifests(difference) && takesManifests()),
+      (isSendable(difference, config) && appliesWithoutReboot(difference)) ||
+      (affectsTalosManifests(difference) && takesManifests()),
   );
 }
 
-function isAtOnce(difference: ConfigDifference): boolean {
+function appliesWithoutReboot(difference: ConfigDifference): boolean {
   const { effect } = difference;
   return effect?.kind === 'live' || effect?.kind === 'restart' || isForUpgrades(difference);
 }
@@ -235,12 +235,12 @@ function restartedBy(
   observed: NodeObservation,
 ): readonly string[] {
   const own = differences.flatMap(({ effect }) => effect?.services ?? []);
-  const services = new Set(differences.length > 0 && isRewritten(observed) ? [...own, ...OF_A_REWRITE] : own);
+  const services = new Set(differences.length > 0 && isRewritten(observed) ? [...own, ...RESTARTED_BY_REWRITE] : own);
   return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
 }
 
 /** Components that restart when the config is rewritten for Talos 1.14, since the new documents give them different arguments and files. */
-const OF_A_REWRITE = ['kubelet', ...STATIC_PARTS];
+const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_PARTS];
 
 function isRewritten({ facts }: NodeObservation): boolean {
   return valueOf(facts.config)?.isRewritten === true;
@@ -257,7 +257,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
   if (notInEffect.kind === 'unread') return pending(`${name} to report what is in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
-  const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < FOLLOW_MS;
+  const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
     return pending(`${name} to act on its new config`);
   const overridden = notInEffect.value.find(({ part }) =>
@@ -311,7 +311,7 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
 }
 
 /** How long Talos' controllers may take to begin restarting the affected services. */
-const FOLLOW_MS = 2_000;
+const CONTROLLER_DELAY_MS = 2_000;
 
 function isSysctlOf(step: ChangeStep, part: string): boolean {
   const [word, name = ''] = part.split(' ', 2);
@@ -348,7 +348,7 @@ export async function sendPlannedChanges(
   if (restartsApi) await endRelease(node, context);
   const running = await readRunningConfig(node);
   const talos = await readTalosVersion(node.session, node.options);
-  await refuseOverStored(node, { running, wanted, talos });
+  await refuseIfStaged(node, { running, wanted, talos });
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return;
@@ -385,8 +385,8 @@ interface ChangeParts {
 export function withPlannedChanges(config: string, step: Step, { wanted, talos, digest, links }: ChangeParts): string {
   const places = new Set(traitsOf(step).sends);
   if (places.size === 0) return config;
-  const running = inWordsOf(wanted, config);
-  const whole = wholeForm(wanted);
+  const running = inWantedFormat(wanted, config);
+  const whole = fullVariant(wanted);
   const named = (form: WantedConfig): number =>
     settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
   // Held-back settings appear only in the complete config.

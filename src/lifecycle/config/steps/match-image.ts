@@ -22,7 +22,7 @@ import type { NodeSpec } from '../../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { readRunningConfig, sendConfigGently } from '../../core/step/send-config.ts';
+import { readRunningConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
@@ -35,7 +35,7 @@ export const matchImage = defineStep<MatchStep>({
   scope: 'node',
   reads: ['stage', 'config', 'extensions', 'services'],
   deadlineMs: 10 * 60_000,
-  settles: (_step, difference, config) => isOfImage(config, difference),
+  settles: (_step, difference, config) => isImageRelated(config, difference),
   sendsConfig: 'other',
   traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({
@@ -112,7 +112,7 @@ async function run(step: MatchStep, context: StepContext, node: OpenNode): Promi
   const kept = leftovers.length === 0 ? running : withoutLeftovers(running, leftovers);
   const talos = await readTalosVersion(node.session, node.options);
   const config = withImageNeeds(kept, renderedConfig(context, node.name), talos);
-  if (config !== running) await sendConfigGently(node, config);
+  if (config !== running) await applyOrStageConfig(node, config);
 }
 
 /** Each step goes after the upgrade of its node. */
@@ -131,13 +131,15 @@ export function planImageMatches(draft: Draft): readonly Finding[] {
       node,
       observed,
       config,
-      leftovers: unused(config, isUpgraded ? wanted : running(observed)).filter((one) => mayGo(one, config, observed)),
+      leftovers: unused(config, isUpgraded ? wanted : running(observed)).filter((one) =>
+        isRemovableLeftover(one, config, observed),
+      ),
       isUpgraded,
     });
   });
 }
 
-interface Due {
+interface PendingMatch {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly config: ConfigObservation;
@@ -145,7 +147,7 @@ interface Due {
   readonly isUpgraded: boolean;
 }
 
-function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded }: Due): readonly Finding[] {
+function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded }: PendingMatch): readonly Finding[] {
   const isWaiting = !isUpgraded && config.isStored === true;
   const needs = isWaiting ? [] : neededNames(config);
   if (needs.length + leftovers.length > 0)
@@ -197,7 +199,11 @@ function unused(
  * A leftover may be removed if it came from the file or this upgrade removes its extension. Config added directly on the node is kept, since
  * it may be the only copy of a secret.
  */
-function mayGo(leftover: Leftover, { differences }: ConfigObservation, observed: NodeObservation): boolean {
+function isRemovableLeftover(
+  leftover: Leftover,
+  { differences }: ConfigObservation,
+  observed: NodeObservation,
+): boolean {
   const present = (running(observed).extensions ?? []).map(shortName);
   return (
     leftover.extensions.some((name) => present.includes(name)) ||
@@ -213,7 +219,7 @@ function running({ facts }: NodeObservation): Pick<WantedImage, 'extensions'> {
 }
 
 /** True for a difference that `match-image`, an upgrade or the next boot resolves. */
-export function isOfImage(config: ConfigObservation, difference: ConfigDifference): boolean {
+export function isImageRelated(config: ConfigObservation, difference: ConfigDifference): boolean {
   const { lacks = [], leftovers = [] } = config;
   return (
     lacks.some(({ document, path }) => document === difference.document && isWithin(difference.path, path)) ||

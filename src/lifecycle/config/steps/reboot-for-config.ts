@@ -10,9 +10,9 @@ import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { isOfEtcdSubnets } from '../../../observe/machine-config/etcd-subnets.ts';
+import { isEtcdSubnetChange } from '../../../observe/machine-config/etcd-subnets.ts';
 import { SECRET } from '../../../observe/machine-config/redact.ts';
-import { hostOfUrl, passes } from '../../../spec/ip.ts';
+import { hostOfUrl, passesSubnetFilter } from '../../../spec/ip.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { configValues } from '../../../talos/config-values.ts';
@@ -21,17 +21,17 @@ import { changeNode, renderedConfig, type OpenNode } from '../../core/step/chang
 import { rebootCleared, sendPower } from '../../core/step/node-power.ts';
 import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { withPlannedChanges } from './change-config.ts';
-import { changeText, isForSending } from '../config-differences.ts';
-import { configOf, factDigests, offers, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { changeText, isSendable } from '../config-differences.ts';
+import { configOf, factDigests, offerConsent, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyPlace,
+  awaitHealthyNode,
   cameUpWithoutConfig,
-  placeArguments,
-  type PlaceArguments,
+  recoveryArguments,
+  type RecoveryArguments,
 } from '../../core/step/node-back.ts';
 import { isRepair, mayRepair, takesChanges, takesWrites } from '../../core/step/repairs.ts';
 import {
@@ -48,7 +48,7 @@ import {
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
 
 type RebootStep = NodeStep<
-  ConfigChanges & PlaceArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
+  ConfigChanges & RecoveryArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
 >;
 
 export const rebootForConfig = defineStep<RebootStep>({
@@ -94,26 +94,26 @@ export function planConfigReboots(draft: Draft): void {
 
 export function offersReboot(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
   const changes = differences.map((one) => changeText(one).replace(` = ${SECRET}`, '').replace(` (${SECRET})`, ''));
-  return offers(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
+  return offerConsent(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
 }
 
-interface Due {
+interface PendingReboot {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly differences: readonly ConfigDifference[];
   readonly mends: boolean;
 }
 
-function planNode(draft: Draft, { node, observed, differences, mends }: Due): void {
+function planNode(draft: Draft, { node, observed, differences, mends }: PendingReboot): void {
   rebootForConfig.add(draft, {
     node: node.name,
     args: {
       changes: differences.map(changeText),
       places: differences.flatMap(({ place }) => place ?? []),
-      ...(differences.some(isOfEtcdSubnets) && {
+      ...(differences.some(isEtcdSubnetChange) && {
         peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
       }),
-      ...placeArguments(draft.input.cluster, node, observed),
+      ...recoveryArguments(draft.input.cluster, node, observed),
       ...(mends && { mends, wasVoter: isVoter(observed), drain: takesWrites(draft.input.observation) }),
     },
     because: 'its running config differs from the file, and only a reboot applies it',
@@ -130,7 +130,7 @@ export function changesWithReboot(observed: NodeObservation): readonly ConfigDif
   const config = valueOf(observed.facts.config);
   if (config === undefined || !takesChanges(observed)) return [];
   return config.differences.filter(
-    (difference) => difference.effect?.kind === 'reboot' && isForSending(difference, config),
+    (difference) => difference.effect?.kind === 'reboot' && isSendable(difference, config),
   );
 }
 
@@ -156,7 +156,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
         }
       : due(`${name} to reboot with its new config`);
   const missing =
-    (isRepair(step) ? awaitVote(step, node) : awaitHealthyPlace(step, node)) ?? awaitPeerAddress(step, node);
+    (isRepair(step) ? awaitVote(step, node) : awaitHealthyNode(step, node)) ?? awaitPeerAddress(step, node);
   if (missing !== undefined) return missing;
   return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
 }
@@ -174,11 +174,11 @@ function awaitVote(step: RebootStep, node: NodeObservation): Judgement | undefin
 function awaitPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
   const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
   if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
-  const isKnown = etcd.self.peerUrls.some((url) => passes(hostOfUrl(url) ?? '', subnets));
+  const isKnown = etcd.self.peerUrls.some((url) => passesSubnetFilter(hostOfUrl(url) ?? '', subnets));
   return isKnown ? undefined : pending(`etcd to know ${node} at its address in ${subnets.join(', ')}`);
 }
 
-export function admit(step: NodeStep<PlaceArguments>, observation: Observation): Admission {
+export function admit(step: NodeStep<RecoveryArguments>, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (isRepair(step) ? !takesChanges(node) : valueOf(node.facts.stage)?.stage !== 'running')
@@ -203,7 +203,7 @@ export async function storeForBoot(step: Step, context: StepContext, node: OpenN
   // An earlier run may have stopped after this point.
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (canonicalConfig(stored) === canonicalConfig(config)) return;
-  await refuseOverStored(node, { running, wanted, talos });
+  await refuseIfStaged(node, { running, wanted, talos });
   await sendConfig(node, config, 'staged');
   context.report(`${node.name} has stored its new config for the next boot`);
 }

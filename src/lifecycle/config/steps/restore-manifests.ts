@@ -2,7 +2,7 @@
 import { restoreObjects } from '../../../kubernetes/bootstrap-manifests.ts';
 import { readBootstrapManifests } from '../../../observe/facts/bootstrap-manifests.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
-import { isOfCni, isOfTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
+import { replacesCni, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes } from '../../../spec/model.ts';
@@ -76,7 +76,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
 /** People delete flannel and kube-proxy when they move to another CNI. Bringing them back would break the pod network. */
 function whyLeftDeleted(manifest: string, { platform, nodes }: Observation): string | undefined {
   const configs = nodes.flatMap(({ facts }) => valueOf(facts.config) ?? []);
-  if (configs.some(({ differences }) => differences.some((one) => isOfTalosManifests(one) || isOfCni(one))))
+  if (configs.some(({ differences }) => differences.some((one) => affectsTalosManifests(one) || replacesCni(one))))
     return 'the file changes these manifests, and the nodes do not have that change yet';
   if (!['05-flannel', '10-kube-proxy'].includes(manifest)) return undefined;
   if (platform?.kind !== 'read') return 'Ichor could not read which CNI runs';

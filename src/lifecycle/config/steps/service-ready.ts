@@ -9,7 +9,7 @@ import { nodeIn, type NodeObservation, type Observation } from '../../../observe
 import { diffConfigs, isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { configOf, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import { defineStep, done, faulty, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
@@ -38,7 +38,7 @@ export function failingServices(
 ): readonly FailingService[] {
   return cluster.nodes.flatMap((node) => {
     const observed = nodeIn(observation, node.name);
-    const late = observed === undefined ? [] : lateParts(observed);
+    const late = observed === undefined ? [] : laggingComponents(observed);
     if (observed === undefined || late.length === 0 || registeredNode(node.name, observation) === undefined) return [];
     const due = dueRestarts(node, observed);
     return late.flatMap(({ part, why }) => (due.includes(part) ? [] : { node: node.name, service: part, why }));
@@ -88,7 +88,7 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
   const { notInEffect } = node.facts;
   if (notInEffect.kind === 'unread') return pending(`${name} to report what is in effect (${notInEffect.why})`);
-  const late = lateParts(node).find(({ part }) => part === service);
+  const late = laggingComponents(node).find(({ part }) => part === service);
   if (late === undefined) return done(`${service} on ${name} works`);
   return faulty(
     `${service} on ${name} (${late.why})`,

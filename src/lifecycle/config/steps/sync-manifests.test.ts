@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../../test/support/small-cluster.ts';
 import { seen, stepOf, testJudge } from '../../../../test/support/step-table.ts';
-import type { ManifestLook } from '../../../kubernetes/bootstrap-manifests.ts';
+import type { ManifestStatus } from '../../../kubernetes/bootstrap-manifests.ts';
 import { read, unread, type Observation } from '../../../observe/facts/observation.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { syncManifests } from './sync-manifests.ts';
@@ -12,7 +12,7 @@ const PROXY = { object: 'DaemonSet kube-system/kube-proxy', image: 'registry.k8s
 const OFF = { name: 'w-1', internalIps: [], kubelet: 'v1.36.3', ready: false, waitsForCni: false, schedulable: true };
 const WITH_NODE_OFF = read({ version: 'v1.36.3', server: '10.0.4.101', nodes: [OFF] }, 'test');
 
-function looks(...manifests: readonly ManifestLook[]): Observation {
+function looks(...manifests: readonly ManifestStatus[]): Observation {
   return { ...seen(), manifests: read(manifests, 'test') };
 }
 

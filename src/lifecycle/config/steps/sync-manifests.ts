@@ -3,7 +3,7 @@
  * Kubernetes upgrade, or on request after a settings change. Removes nothing, and skips objects owned by GitOps, Helm or a user.
  */
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
-import { syncManifests as syncObjects, type ManifestLook } from '../../../kubernetes/bootstrap-manifests.ts';
+import { syncManifests as syncObjects, type ManifestStatus } from '../../../kubernetes/bootstrap-manifests.ts';
 import { noteManifestsSynced } from '../../../kubernetes/due-manifests.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { readBootstrapManifests } from '../../../observe/facts/bootstrap-manifests.ts';
@@ -12,13 +12,13 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
-import { asks, type Draft } from '../../core/step/draft.ts';
+import { requestConsent, type Draft } from '../../core/step/draft.ts';
 
 type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
 
 export function offersManifests(draft: Draft): boolean {
   const loss = 'objects that Talos has put into the cluster are overwritten from its manifests';
-  return asks(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
+  return requestConsent(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
 }
 
 export const syncManifests = defineStep<SyncStep>({
@@ -67,7 +67,7 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   return done(`${versions.length === 0 ? 'no versioned workload is managed by Talos' : versions.join(', ')}${missing}`);
 }
 
-function namesOf(looks: readonly ManifestLook[]): string {
+function namesOf(looks: readonly ManifestStatus[]): string {
   return looks.map(({ object }) => object).join(', ');
 }
 

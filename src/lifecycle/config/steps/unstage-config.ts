@@ -24,7 +24,7 @@ import {
 } from '../../core/step/step-kind.ts';
 import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { changeText } from '../config-differences.ts';
-import { isOfImage } from './match-image.ts';
+import { isImageRelated } from './match-image.ts';
 
 type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
 
@@ -47,7 +47,7 @@ export const unstageConfig = defineStep<UnstageStep>({
 
 export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
   const seen = nodeIn(draft.input.observation, node);
-  const unwanted = seen === undefined ? [] : unwantedOf(seen);
+  const unwanted = seen === undefined ? [] : unwantedStagedChanges(seen);
   if (seen === undefined || unwanted.length === 0 || draft.barred.has(node)) return [];
   if (!unwanted.every(({ mayGo }) => mayGo === true)) return [foreignFinding(node, unwanted)];
   addStep(
@@ -66,7 +66,7 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
  */
 export function planUnstagingBefore(draft: Draft, first: Step): void {
   const seen = nodeIn(draft.input.observation, first.node ?? '');
-  const stored = seen === undefined ? [] : wantedOf(seen);
+  const stored = seen === undefined ? [] : wantedStagedChanges(seen);
   const places = traitsOf(first).sends ?? [];
   const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
   if (seen === undefined || stored.length === 0 || isItsOwn) return;
@@ -94,21 +94,21 @@ function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Fi
   };
 }
 
-function unwantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
+function unwantedStagedChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
   return valueOf(facts.config)?.unwantedStored ?? [];
 }
 
 /** The staged changes that the file still wants, except those for an upgrade's image, which conflict with nothing. */
-function wantedOf({ facts }: NodeObservation): readonly ConfigDifference[] {
+function wantedStagedChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(facts.config);
-  return config?.wantedStored?.filter((difference) => !isOfImage(config, difference)) ?? [];
+  return config?.wantedStored?.filter((difference) => !isImageRelated(config, difference)) ?? [];
 }
 
 function judge(step: UnstageStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
-  return unwantedOf(node).length > 0 || (step.args.isWanted === true && wantedOf(node).length > 0)
+  return unwantedStagedChanges(node).length > 0 || (step.args.isWanted === true && wantedStagedChanges(node).length > 0)
     ? due(`${step.node} to store the config that it runs`)
     : done('no unwanted change is staged for its next boot');
 }

@@ -9,7 +9,7 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import type { NodeSpec } from '../../../spec/model.ts';
 import { specOf } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { isTaintOfRegistered } from '../config-differences.ts';
+import { isRegistrationOnlyTaint } from '../config-differences.ts';
 import { factDigests, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
@@ -23,7 +23,7 @@ export const writeNode = defineStep<WriteStep>({
   reads: ['kubernetesNode', 'nodeDrift'],
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
-  settles: (step, difference) => step.args.taints === true && isTaintOfRegistered('worker', difference),
+  settles: (step, difference) => step.args.taints === true && isRegistrationOnlyTaint('worker', difference),
   traits: () => ({ isRoutine: true }),
   outcome: ({ args }) => ({ does: [], settings: args.changes }),
   describe: (step) => `change the Node ${step.node}: ${step.args.changes.join(', ')}`,
@@ -58,7 +58,7 @@ function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
   const differences = valueOf(facts.config)?.differences ?? [];
   const mayGo = differences.every(
     (difference) =>
-      difference.change !== 'removed' || !isTaintOfRegistered('worker', difference) || difference.mayGo === true,
+      difference.change !== 'removed' || !isRegistrationOnlyTaint('worker', difference) || difference.mayGo === true,
   );
   return (valueOf(facts.nodeDrift) ?? []).filter(
     ({ kind, wanted, what, isOwn }) =>
@@ -80,12 +80,12 @@ function keyText({ what, key }: NodeDrift): string {
 function judge(step: WriteStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node === undefined || node.facts.nodeDrift.kind === 'unread') return pending(`the Node ${step.node} to be read`);
-  const left = dueOf(step, node);
+  const left = pendingDrifts(step, node);
   if (left.length > 0) return due(`Kubernetes to take ${left.map(keyText).join(', ')}`);
   return done(`the Node is changed: ${step.args.changes.join(', ')}`);
 }
 
-function dueOf(step: WriteStep, node: NodeObservation): readonly NodeDrift[] {
+function pendingDrifts(step: WriteStep, node: NodeObservation): readonly NodeDrift[] {
   const keys = new Set(step.args.keys);
   return (valueOf(node.facts.nodeDrift) ?? []).filter(
     (drift) => drift.kind === 'not-brought' && keys.has(keyText(drift)),
@@ -103,7 +103,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
   const present = await objects.get(place, { signal });
   if (present === undefined) return { kind: 'retry', why: `Kubernetes to know the Node ${name}` };
   const spec = specOf(context, seen.node);
-  const drifts = dueOf(step, seen);
+  const drifts = pendingDrifts(step, seen);
   const keysOf = (what: NodeDrift['what']): readonly string[] =>
     drifts.filter((drift) => drift.what === what).map(({ key }) => key);
   const taints = keysOf('taint');

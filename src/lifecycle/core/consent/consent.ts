@@ -27,7 +27,7 @@ export const CONSENT_ACTIONS = [
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];
 
 /** `erase:w-1/nvme0n1` */
-export type ConsentWord = `${ConsentAction}:${string}`;
+export type ConsentToken = `${ConsentAction}:${string}`;
 
 /** The given consents, as `ACTION:SUBJECT` strings. */
 export type Confirmed = ReadonlySet<string>;
@@ -45,7 +45,7 @@ export interface Consent {
   /** Suggests an alternative to consenting. */
   readonly hint?: string;
   /** A broader `--confirm` value that grants this consent along with others in the plan. */
-  readonly coveredBy?: ConsentWord;
+  readonly coveredBy?: ConsentToken;
 }
 
 export interface PlannedConsent extends Consent {
@@ -53,17 +53,17 @@ export interface PlannedConsent extends Consent {
   readonly givenAs?: string;
 }
 
-export function wordOf({ action, subject }: Pick<Consent, 'action' | 'subject'>): ConsentWord {
+export function consentToken({ action, subject }: Pick<Consent, 'action' | 'subject'>): ConsentToken {
   return `${action}:${subject}`;
 }
 
 /** The fewest `--confirm` values that grant all these consents. */
-export function wordsFor(consents: readonly Consent[]): readonly ConsentWord[] {
-  return [...new Set(consents.map((consent) => consent.coveredBy ?? wordOf(consent)))];
+export function consentTokens(consents: readonly Consent[]): readonly ConsentToken[] {
+  return [...new Set(consents.map((consent) => consent.coveredBy ?? consentToken(consent)))];
 }
 
 /** Formats the flag for a hint, optionally after `command`: `` `--confirm reboot:w-1,reboot:w-2` ``. */
-export function confirmText(words: readonly ConsentWord[], command = ''): string {
+export function confirmText(words: readonly ConsentToken[], command = ''): string {
   return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(words)].map(shellWord).join(',')}\``;
 }
 
@@ -84,6 +84,6 @@ export function destroyConsent(cluster: string): Consent {
 }
 
 /** The `--confirm` value that allows destroying the cluster and erasing the plan's system disks, but no data disks. */
-export function systemDisksWord(cluster: string): ConsentWord {
+export function systemDisksToken(cluster: string): ConsentToken {
   return `destroy:${cluster}/system-disks`;
 }

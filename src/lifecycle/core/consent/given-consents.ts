@@ -10,8 +10,8 @@ import {
   SKIP_GATES,
   SKIP_WINDOW,
   SYNC_MANIFESTS,
-  systemDisksWord,
-  wordOf,
+  systemDisksToken,
+  consentToken,
   type Consent,
   type PlannedConsent,
 } from './consent.ts';
@@ -39,13 +39,13 @@ export class GivenConsents {
   }
 
   grant(consent: Consent): void {
-    this.#mean(wordOf(consent), [wordOf(consent)]);
+    this.#mean(consentToken(consent), [consentToken(consent)]);
   }
 
   /** Pairs each consent with the value that grants it. A covering value grants only consents that were passed to this method. */
   match(consents: readonly Consent[]): readonly PlannedConsent[] {
     return consents.map((consent) => {
-      const word = wordOf(consent);
+      const word = consentToken(consent);
       if (consent.coveredBy !== undefined && this.#meanings.has(consent.coveredBy)) {
         this.#covered.add(word);
         this.words.add(word);
@@ -59,8 +59,8 @@ export class GivenConsents {
   /** Resolves each bare name to one kind of consent for the run. Returns an error if the plan makes a name ambiguous. */
   settle(consents: readonly Consent[]): IchorError | undefined {
     for (const [typed, meanings] of this.#meanings) {
-      const meant = consents.filter((consent) => meanings.includes(wordOf(consent)));
-      const words = [...new Set(meant.map(wordOf))];
+      const meant = consents.filter((consent) => meanings.includes(consentToken(consent)));
+      const words = [...new Set(meant.map(consentToken))];
       const kinds = new Set(words.map(kindOf));
       if (kinds.size === 1)
         this.#mean(
@@ -79,7 +79,7 @@ export class GivenConsents {
 
   /** Warns about values that name nothing in the cluster. Valid but unused values pass, since they may be left over from a finished run. */
   unknownWords(subjects: Subjects, consents: readonly Consent[]): readonly Finding[] {
-    const needed = new Set<string>(consents.map(wordOf));
+    const needed = new Set<string>(consents.map(consentToken));
     return [...this.#meanings]
       .filter(([, meanings]) => !meanings.some((word) => needed.has(word) || namesSomething(word, subjects)))
       .map(([typed]) => ({
@@ -114,7 +114,7 @@ function namesSomething(word: string, { cluster, machines, addons, gates, factor
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   switch (action) {
     case 'destroy':
-      return subject === cluster || word === systemDisksWord(cluster);
+      return subject === cluster || word === systemDisksToken(cluster);
     case 'publish':
       return factories.includes(subject);
     case 'remove':

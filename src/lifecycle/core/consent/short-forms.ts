@@ -2,18 +2,18 @@
  * Legacy `--confirm` values without an action. Never change or extend these tables: a short form must not allow something that its user could
  * not have known about.
  */
-import { ERASE_KEPT, SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, type ConsentWord } from './consent.ts';
+import { ERASE_KEPT, SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, type ConsentToken } from './consent.ts';
 
-const OF_A_NODE = ['erase', 'reboot', 'stop', 'interrupt', 'move', 'forget'] as const;
+const NODE_ACTIONS = ['erase', 'reboot', 'stop', 'interrupt', 'move', 'forget'] as const;
 
-const KEYWORDS = new Map<string, ConsentWord>([
+const KEYWORDS = new Map<string, ConsentToken>([
   ['gates', SKIP_GATES],
   ['window', SKIP_WINDOW],
   ['manifests', SYNC_MANIFESTS],
   ['keep', ERASE_KEPT],
 ]);
 
-const PREFIXES = new Map<string, (rest: string) => ConsentWord>([
+const PREFIXES = new Map<string, (rest: string) => ConsentToken>([
   ['rename', (node) => `rename:${node}`],
   ['member', (node) => `forget:member/${node}`],
   ['etcd', (node) => `downgrade:${node}/etcd`],
@@ -24,14 +24,14 @@ const PREFIXES = new Map<string, (rest: string) => ConsentWord>([
 ]);
 
 /** Every consent that a short form may stand for. A node name from the file always refers to that node. */
-export function meaningsOf(word: string, nodes: ReadonlySet<string>): readonly ConsentWord[] {
+export function meaningsOf(word: string, nodes: ReadonlySet<string>): readonly ConsentToken[] {
   const [head = '', ...parts] = word.split('/');
   const rest = parts.join('/');
   if (parts.length > 0) {
     const prefix = nodes.has(head) && !nodes.has(rest) ? undefined : PREFIXES.get(head);
     return [prefix?.(rest) ?? `erase:${word}`];
   }
-  const ofNode = OF_A_NODE.map((action): ConsentWord => `${action}:${word}`);
+  const ofNode = NODE_ACTIONS.map((action): ConsentToken => `${action}:${word}`);
   if (nodes.has(word)) return ofNode;
   const keyword = KEYWORDS.get(word);
   if (keyword !== undefined) return [keyword];

@@ -3,11 +3,11 @@ import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
 import { budgetOf, guards } from '../../../kubernetes/drain/budgets.ts';
 import { placedPod } from '../../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/drain/suspend.ts';
-import type { ObjectPlace, ObjectServer } from '../../../kubernetes/port.ts';
+import type { NamespacedName, ObjectServer } from '../../../kubernetes/port.ts';
 import { createLimiter } from '../../../observe/discovery/concurrency-limit.ts';
 
 /** `--confirm suspend:budget/NAMESPACE/NAME` */
-export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly ObjectPlace[] {
+export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly NamespacedName[] {
   return [...confirmed].flatMap((text) => {
     const [kind, namespace = '', name = '', ...rest] = text.split('/');
     return kind === 'suspend:budget' && namespace !== '' && name !== '' && rest.length === 0 ? { namespace, name } : [];
@@ -15,7 +15,7 @@ export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly Objec
 }
 
 export class BudgetHolds {
-  readonly #budgets: readonly ObjectPlace[];
+  readonly #budgets: readonly NamespacedName[];
   readonly #nodes = new Set<string>();
   /** Serialises the calls, so that one node does not restore a budget that another has just suspended. */
   readonly #turn = createLimiter(1);

@@ -20,7 +20,7 @@ const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = 
 };
 
 /** Observes the node's peers and merges the result into `known`, the earlier observation. */
-export async function lookBeforeDisruption(
+export async function observeBeforeDisruption(
   { cluster, observer }: GateParts,
   known: Observation,
   step: Step,

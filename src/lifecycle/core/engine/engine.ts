@@ -60,8 +60,8 @@ export async function runSteps(
   const shared: Shared = {
     engine,
     looks: {
-      controlplane: createLimiter(LOOKS_AT_ONCE.controlplane),
-      worker: createLimiter(LOOKS_AT_ONCE.worker),
+      controlplane: createLimiter(MAX_CONCURRENT_POLLS.controlplane),
+      worker: createLimiter(MAX_CONCURRENT_POLLS.worker),
     },
     actions: { controlplane: createLimiter(engine.parallel), worker: createLimiter(engine.parallel) },
     disruptions: new DisruptionLog(steps),
@@ -81,7 +81,7 @@ export async function runSteps(
  * Limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and must not delay the others. The
  * workers' limit is lower so that they do not crowd out the control planes.
  */
-const LOOKS_AT_ONCE = { controlplane: 256, worker: 32 } as const;
+const MAX_CONCURRENT_POLLS = { controlplane: 256, worker: 32 } as const;
 
 interface Shared {
   readonly engine: Engine;

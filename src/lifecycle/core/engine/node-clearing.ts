@@ -8,7 +8,7 @@ import { sleep, withDeadline } from '../../../base/system.ts';
 import { cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../../kubernetes/drain/drain.ts';
 import { barrierText } from '../../../kubernetes/drain/taints.ts';
-import { readShape, whyWorse, type ClusterShape } from '../../../kubernetes/gates/as-before.ts';
+import { readWorkloadSnapshot, whyWorse, type WorkloadSnapshot } from '../../../kubernetes/gates/as-before.ts';
 import { noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
@@ -46,7 +46,7 @@ export class NodeClearing {
   #cordoned: string | undefined;
   /** The name of the Node on which this step has noted that the gates are due. */
   #noted: string | undefined;
-  #before: ClusterShape | undefined;
+  #before: WorkloadSnapshot | undefined;
   /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
@@ -75,7 +75,7 @@ export class NodeClearing {
       }
       if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
       if (this.#before === undefined) this.#wasCordoned = isCordonedByOwner(registered);
-      this.#before ??= await readShape(session, { node: registered.name, signal });
+      this.#before ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
     } catch (reason) {
@@ -90,7 +90,7 @@ export class NodeClearing {
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     if (this.#before === undefined || registered === undefined || session === undefined) return undefined;
     try {
-      const shape = await readShape(session, { node: registered.name, before: this.#before, signal });
+      const shape = await readWorkloadSnapshot(session, { node: registered.name, before: this.#before, signal });
       const worse = lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? whyWorse(this.#before, shape);
       const open = worse ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;

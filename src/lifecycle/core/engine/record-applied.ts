@@ -12,7 +12,7 @@ import {
 } from '../../../observe/machine-config/applied-settings.ts';
 import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
-import { placesIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { settingIdsIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
@@ -90,7 +90,7 @@ function marksOfFile({ rendered, digest }: RecordParts, { nodes }: Observation):
     if (wanted === undefined) return [];
     const marks =
       config === undefined
-        ? placesIn(wanted.config).map((place) => markOf(digest, place))
+        ? settingIdsIn(wanted.config).map((place) => markOf(digest, place))
         : marksOf(config, wanted, digest);
     return (marks ?? []).map((mark) => sentMark(node, mark));
   });
@@ -103,7 +103,7 @@ function marksOf(config: ConfigObservation, wanted: WantedConfig, digest: Digest
     [wanted.config, ...(wanted.released === undefined ? [] : [wanted.released])].find(isCompared) ??
     wanted.older?.().find(isCompared);
   if (form === undefined) return undefined;
-  return placesIn(form).map((place) => markOf(digest, place));
+  return settingIdsIn(form).map((place) => markOf(digest, place));
 }
 
 function hasPlace(difference: ConfigDifference): difference is ConfigDifference & { readonly place: string } {

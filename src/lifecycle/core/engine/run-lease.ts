@@ -8,7 +8,7 @@ import { visibleText } from '../../../base/visible-text.ts';
 import type { LeaseAttempt, LeaseLock } from '../../../kubernetes/lease-lock.ts';
 import { etcdAlarms } from '../../../observe/facts/node-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
-import { takesTurns } from '../plan/invariants.ts';
+import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import { isRepair, takesWrites } from '../step/repairs.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -95,7 +95,7 @@ export class RunLease {
   async admit(step: Step, observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     if (!needsLease(step)) return undefined;
     // A computer that was suspended may have lost the Lease, and these steps would harm the next holder's work.
-    const isCritical = takesTurns(step, observation) || traitsOf(step).cleansUp === true;
+    const isCritical = countsTowardDisruptionLimit(step, observation) || traitsOf(step).cleansUp === true;
     if (!isCritical && this.#parts.lock.latest?.kind !== 'taken') return undefined;
     const attempt = await this.#take(signal);
     if (attempt.kind === 'taken') return this.#awaitHolder(attempt);

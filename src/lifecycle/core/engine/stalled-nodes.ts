@@ -80,7 +80,7 @@ interface Stall {
 const PATIENCE_MS = 30_000;
 /** A VPN may be down for a moment. */
 const BARRIER_PATIENCE_MS = 10_000;
-const LOOK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 
 class StalledNodes {
   readonly #parts: WatchParts;
@@ -92,7 +92,7 @@ class StalledNodes {
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
-    this.#cancel = parts.clock.setTimer(LOOK_MS, () => this.#look());
+    this.#cancel = parts.clock.setTimer(CHECK_INTERVAL_MS, () => this.#look());
   }
 
   /** Forwards events, and uses them to track which nodes are reachable. */
@@ -127,7 +127,7 @@ class StalledNodes {
   }
 
   #look(): void {
-    this.#cancel = this.#parts.clock.setTimer(LOOK_MS, () => this.#look());
+    this.#cancel = this.#parts.clock.setTimer(CHECK_INTERVAL_MS, () => this.#look());
     if (this.#question !== undefined) return;
     const due = [...this.#stalls].filter(([node, stall]) => this.#isDue(node, stall));
     if (due.length === 0) return;

@@ -2,7 +2,7 @@
 import type { ActiveRun } from '../../../health/evidence.ts';
 import type { Upkeep } from '../../../health/gather/basic.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
-import type { LookAtServer } from '../../../kubernetes/server-look.ts';
+import type { InspectServer } from '../../../kubernetes/server-look.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { readBalancer } from '../../../observe/observer/balancer.ts';
 import type { LiveObserver, ObserveParts } from '../../../observe/observer/cluster-observer.ts';
@@ -15,7 +15,7 @@ import { wasKilledOn } from '../../../observe/facts/holder.ts';
 
 export interface StatusParts extends ObserveParts, Pick<VerifyParts, 'images'> {
   /** Finds which API server answers at an address; absent if load balancers are not checked. */
-  readonly lookAtServer?: LookAtServer;
+  readonly lookAtServer?: InspectServer;
   readonly owner: LockOwner;
   readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
 }

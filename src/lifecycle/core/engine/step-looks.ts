@@ -8,7 +8,7 @@ import type { Engine } from './engine.ts';
 /** A step polls the other control planes every second or two, so it reads only these health facts from them. */
 const HEALTH: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
 
-export function requestOf(engine: Engine, kind: StepDefinition, step: Step): ObserveRequest {
+export function observeRequestFor(engine: Engine, kind: StepDefinition, step: Step): ObserveRequest {
   const ofOthers = [...kind.reads.filter((fact) => HEALTH.includes(fact)), ...(kind.readsOfOthers ?? [])];
   return {
     nodes: namesInScope(engine, kind, step),

@@ -4,19 +4,19 @@ import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../.
 import { monotonic, sleep } from '../../../base/system.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
-import { lookBeforeDisruption, type Clearance } from './disruption-gate.ts';
+import { observeBeforeDisruption, type Clearance } from './disruption-gate.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import type { HeadStart } from './control-planes-first.ts';
 import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
-import { takesTurns, violationsOfStart, type Violation } from '../plan/invariants.ts';
+import { countsTowardDisruptionLimit, violationsOfStart, type Violation } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import type { Leave, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
+import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
-import { namesInScope, pauseMs, requestOf } from './step-looks.ts';
+import { namesInScope, pauseMs, observeRequestFor } from './step-looks.ts';
 import { StepReport } from './step-report.ts';
 import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
-import { restUntilNews } from './wait-for-change.ts';
+import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
 import type { ActionOutcome, Clearing } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
@@ -41,7 +41,7 @@ const SETTLE_MS = 5_000;
 const QUORUM_PATIENCE_MS = 20_000;
 const HEAD_START_PAUSE_MS = 50;
 /** The minimum downtime before a node counts as overdue, however short the step's estimate. */
-const LEAST_LATE_MS = 3 * 60_000;
+const MIN_OVERDUE_MS = 3 * 60_000;
 
 /** The condition that the step waits for while it is not done. */
 interface Wait {
@@ -78,14 +78,14 @@ export class StepRun {
   /** When something was last seen to change. */
   #changedAt: number;
   /** When the quorum check began to fail. */
-  #inDoubtSince: number | undefined;
+  #quorumFailingSince: number | undefined;
   readonly #clearing: NodeClearing;
   /** True if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
   /** The last observation. */
   #latest: Observation | undefined;
   /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
-  #leavePlace: Leave | undefined;
+  #releaseSlot: ReleaseSlot | undefined;
 
   constructor(parts: StepRunParts) {
     this.#parts = parts;
@@ -124,7 +124,7 @@ export class StepRun {
     for (;;) {
       signal.throwIfAborted();
       const lookedAt = monotonic(engine.clock);
-      const turn = await this.#lookAndAct(signal);
+      const turn = await this.#observeAndAct(signal);
       if (turn.kind === 'end') return turn.outcome;
       if (turn.kind === 'queue') {
         await this.#queue(signal);
@@ -137,7 +137,7 @@ export class StepRun {
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent, cause));
       this.#report.wait(wait.what, cause);
       const awayMs = Math.min(spent, monotonic(engine.clock) - (this.#before ? monotonicTime(this.#before) : 0));
-      if (awayMs > Math.max(this.#parts.step.estimateMs, LEAST_LATE_MS) && this.#isAway())
+      if (awayMs > Math.max(this.#parts.step.estimateMs, MIN_OVERDUE_MS) && this.#isAway())
         this.#report.advise(wait.hint);
       const { patienceMs } = wait;
       const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? lookedAt);
@@ -157,12 +157,12 @@ export class StepRun {
     }
   }
 
-  async #lookAndAct(signal: AbortSignal): Promise<Turn> {
+  async #observeAndAct(signal: AbortSignal): Promise<Turn> {
     try {
       return await this.#turn(await this.#look(signal), signal);
     } finally {
-      this.#leavePlace?.();
-      this.#leavePlace = undefined;
+      this.#releaseSlot?.();
+      this.#releaseSlot = undefined;
     }
   }
 
@@ -171,7 +171,7 @@ export class StepRun {
     const { actions, engine } = this.#parts;
     this.#report.wait('its turn');
     const since = monotonic(engine.clock);
-    this.#leavePlace = await actions.enter(signal);
+    this.#releaseSlot = await actions.enter(signal);
     this.#startedAt += monotonic(engine.clock) - since;
   }
 
@@ -187,7 +187,7 @@ export class StepRun {
         if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
         const worse = isAway ? undefined : await this.#clearing.whyNotAsBefore(observation, signal);
         if (worse !== undefined)
-          return { kind: 'wait', wait: { ...AS_BEFORE, what: `the cluster to recover: ${worse}` } };
+          return { kind: 'wait', wait: { ...RECOVERY_WAIT, what: `the cluster to recover: ${worse}` } };
         await this.#clearing.endGates(signal);
         return {
           kind: 'end',
@@ -206,7 +206,7 @@ export class StepRun {
         };
       case 'pending': {
         // Do not announce a step that is waiting for its turn: it would seem to have started.
-        if (judgement.isDue !== true || !takesTurns(step, observation)) this.#report.start();
+        if (judgement.isDue !== true || !countsTowardDisruptionLimit(step, observation)) this.#report.start();
         const accepted = this.#accepted;
         this.#isDue = judgement.isDue === true;
         // The user has done the manual task, so the step may make another call.
@@ -242,9 +242,9 @@ export class StepRun {
     const { step, disruptions, joining } = this.#parts;
     const admission = action.admit?.(step, observation, this.#accepted);
     if (admission?.kind === 'wait') return { kind: 'wait', wait: waitOf(admission.waitingFor, admission.hint) };
-    const clearance = await this.#lookAround(observation, signal);
+    const clearance = await this.#observePeers(observation, signal);
     const failed = disruptions.failed ?? joining.failed;
-    if (failed !== undefined && takesTurns(step, observation)) {
+    if (failed !== undefined && countsTowardDisruptionLimit(step, observation)) {
       this.#report.emit({ kind: 'step-blocked', by: failed });
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
@@ -253,9 +253,9 @@ export class StepRun {
     // No await between here and `begin`, or two concurrent steps could both pass the limit check.
     const limit = this.#limitOf(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
-    this.#leavePlace ??= this.#parts.actions.tryEnter();
-    if (this.#leavePlace === undefined) return { kind: 'queue' };
-    if (takesTurns(step, observation)) disruptions.begin(step);
+    this.#releaseSlot ??= this.#parts.actions.tryEnter();
+    if (this.#releaseSlot === undefined) return { kind: 'queue' };
+    if (countsTowardDisruptionLimit(step, observation)) disruptions.begin(step);
     this.#before = observation;
     this.#report.start();
     return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
@@ -265,20 +265,20 @@ export class StepRun {
    * Checks the Lease and observes the node's peers. Skipped if an invariant already fails, unless a renamed machine's old Node may be the
    * cause.
    */
-  async #lookAround(observation: Observation, signal: AbortSignal): Promise<Clearance> {
+  async #observePeers(observation: Observation, signal: AbortSignal): Promise<Clearance> {
     const { engine, step } = this.#parts;
-    const isTurn = takesTurns(step, observation);
+    const isTurn = countsTowardDisruptionLimit(step, observation);
     if (isTurn && this.#violations(observation).length > 0 && !hasSecondNode(observation))
       return { kind: 'seen', observation };
     const waitingFor = await engine.lease?.admit(step, observation, signal);
     if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
-    return isTurn ? lookBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
+    return isTurn ? observeBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
   }
 
   /** Checks the other nodes both before and after the drain, since the preparation and the drain can each take minutes. */
   async #clearNode(observation: Observation, signal: AbortSignal, whenEmpty?: () => Promise<void>): Promise<Clearing> {
     const whyNotNow = async (): Promise<string | undefined> => {
-      const clearance = await this.#lookAround(observation, signal);
+      const clearance = await this.#observePeers(observation, signal);
       return clearance.kind === 'wait' ? clearance.waitingFor : this.#limitOf(clearance.observation)?.what;
     };
     const before = (await whyNotNow()) ?? (await this.#askGates(observation, signal));
@@ -303,8 +303,9 @@ export class StepRun {
     const violations = this.#violations(observation);
     const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
     const now = monotonic(this.#parts.engine.clock);
-    this.#inDoubtSince = lasting?.invariant.startsWith('quorum') === true ? (this.#inDoubtSince ?? now) : undefined;
-    if (lasting && this.#inDoubtSince !== undefined && now - this.#inDoubtSince < QUORUM_PATIENCE_MS)
+    this.#quorumFailingSince =
+      lasting?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
+    if (lasting && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_PATIENCE_MS)
       return waitOf(`etcd to have a member to spare: ${lasting.message}`, lasting.hint);
     if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
     const [limit] = violations;
@@ -368,7 +369,7 @@ export class StepRun {
   async #look(signal: AbortSignal): Promise<Observation> {
     const { engine, looks, step, kind } = this.#parts;
     const request = {
-      ...requestOf(engine, kind, step),
+      ...observeRequestFor(engine, kind, step),
       recentWillDo: kind.action === undefined && this.#lastSeen === '',
     };
     const observation = await looks.run(() => engine.observer.observe(request, signal));
@@ -393,7 +394,7 @@ export class StepRun {
     const mayAct = kind.action !== undefined && this.#mayCall();
     const quietMs = monotonic(engine.clock) - this.#changedAt;
     const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
-    return restUntilNews(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
+    return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
   }
 
   #pastDeadline(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
@@ -409,7 +410,7 @@ export class StepRun {
 }
 
 /** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
-const AS_BEFORE = {
+const RECOVERY_WAIT = {
   hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,
 };

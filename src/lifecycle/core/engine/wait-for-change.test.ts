@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { createManualClock } from '../../../../test/support/manual-clock.ts';
-import type { News } from '../../../observe/observer/observer.ts';
-import { restUntilNews } from './wait-for-change.ts';
+import type { NodeEventFeed } from '../../../observe/observer/observer.ts';
+import { waitForChange } from './wait-for-change.ts';
 
-function createNews(): News & { sign(): void; readonly listeners: Set<() => void> } {
+function createNews(): NodeEventFeed & { sign(): void; readonly listeners: Set<() => void> } {
   const listeners = new Set<() => void>();
   return {
     isComplete: true,
@@ -22,7 +22,7 @@ describe('a rest', () => {
   test('lasts as long as it should when nothing is heard', async () => {
     const clock = createManualClock();
     let isOver = false;
-    const rest = restUntilNews(clock, { pauseMs: 5_000, news: createNews() }, new AbortController().signal).then(() => {
+    const rest = waitForChange(clock, { pauseMs: 5_000, news: createNews() }, new AbortController().signal).then(() => {
       isOver = true;
     });
 
@@ -37,7 +37,7 @@ describe('a rest', () => {
   test('ends shortly after a sign, and listens no longer', async () => {
     const clock = createManualClock();
     const news = createNews();
-    const rest = restUntilNews(clock, { pauseMs: 5_000, news }, new AbortController().signal);
+    const rest = waitForChange(clock, { pauseMs: 5_000, news }, new AbortController().signal);
 
     news.sign();
     news.sign();
@@ -52,13 +52,13 @@ describe('a rest', () => {
     const clock = createManualClock();
     const controller = new AbortController();
     const news = createNews();
-    const rest = restUntilNews(clock, { pauseMs: 5_000, news }, controller.signal);
+    const rest = waitForChange(clock, { pauseMs: 5_000, news }, controller.signal);
 
     controller.abort(new Error('enough'));
 
     await expect(rest).rejects.toThrow('enough');
     expect(clock.pending()).toBe(0);
     expect(news.listeners.size).toBe(0);
-    await expect(restUntilNews(clock, { pauseMs: 1, news }, controller.signal)).rejects.toThrow('enough');
+    await expect(waitForChange(clock, { pauseMs: 1, news }, controller.signal)).rejects.toThrow('enough');
   });
 });

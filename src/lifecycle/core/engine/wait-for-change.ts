@@ -1,19 +1,19 @@
 /** A pause between two polls that ends early on a change event. */
 import type { Clock } from '../../../base/system.ts';
-import type { News } from '../../../observe/observer/observer.ts';
+import type { NodeEventFeed } from '../../../observe/observer/observer.ts';
 
-export interface Rest {
+export interface PollPause {
   readonly pauseMs: number;
   /** Debounce delay after a change event. */
   readonly gatherMs?: number;
-  readonly news: News | undefined;
+  readonly news: NodeEventFeed | undefined;
 }
 
-const GATHER_MS = 200;
+const DEBOUNCE_MS = 200;
 
 /** Resolves after the pause, or shortly after the first event. Rejects with the signal's reason if aborted. */
-export function restUntilNews(clock: Clock, rest: Rest, signal: AbortSignal): Promise<void> {
-  const { pauseMs, gatherMs = GATHER_MS, news } = rest;
+export function waitForChange(clock: Clock, rest: PollPause, signal: AbortSignal): Promise<void> {
+  const { pauseMs, gatherMs = DEBOUNCE_MS, news } = rest;
   return new Promise((resolve, reject) => {
     const ends: (() => void)[] = [];
     const end = (): void => {

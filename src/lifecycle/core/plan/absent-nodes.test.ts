@@ -8,7 +8,7 @@ import {
   type ServiceObservation,
 } from '../../../observe/facts/observation.ts';
 import { factsUnread } from '../../../observe/observer/node-facts.ts';
-import type { LatePart } from '../../../observe/facts/not-in-effect.ts';
+import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 import { absentPlanes } from './absent-nodes.ts';
 
 const cluster = smallCluster({ controlPlanes: 3, workers: 0 });
@@ -17,7 +17,7 @@ const NOW = Date.UTC(2026, 0, 1);
 interface Seen {
   readonly stage?: string;
   readonly services?: readonly ServiceObservation[];
-  readonly late?: readonly LatePart[];
+  readonly late?: readonly LaggingComponent[];
   readonly node?: Partial<KubernetesNodeObservation>;
   readonly reached?: NodeObservation['reached'];
 }

@@ -11,7 +11,7 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import type { Fleet } from '../../../observe/facts/machine-spec.ts';
 
 export interface AbsentNode {
@@ -50,7 +50,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       hint: `\`ichor services ${shellWord(name)} ${shellWord(broken.id)}\` says why.`,
     };
   // The API server may still be restarting after a config change by an earlier run or a user.
-  const late = seen === undefined ? [] : lateParts(seen);
+  const late = seen === undefined ? [] : laggingComponents(seen);
   const server = late.find(({ part }) => part === 'kube-apiserver');
   if (server !== undefined)
     return {

@@ -69,9 +69,9 @@ export function strayCas({
   });
 }
 
-const MOST_NAMES = 5;
+const MAX_NAMES = 5;
 
 function subject(nodes: readonly string[], verb: string): string {
-  const more = nodes.length > MOST_NAMES ? ` and ${nodes.length - MOST_NAMES} more` : '';
-  return `${nodes.slice(0, MOST_NAMES).join(', ')}${more} ${verb}${plural(nodes.length, 's', '')}`;
+  const more = nodes.length > MAX_NAMES ? ` and ${nodes.length - MAX_NAMES} more` : '';
+  return `${nodes.slice(0, MAX_NAMES).join(', ')}${more} ${verb}${plural(nodes.length, 's', '')}`;
 }

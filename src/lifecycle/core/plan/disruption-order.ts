@@ -21,7 +21,7 @@ export function orderDisruptions(
   cluster: Cluster,
   { isDisruptive, nodes, groupOf }: DisruptionOrder,
 ): readonly Step[] {
-  const visits = visitsOf(steps, nodes, isDisruptive);
+  const visits = disruptionsByNode(steps, nodes, isDisruptive);
   if (visits.length === 0) return inOrder(steps);
   const { canary } = cluster.limits;
   const first = visits.filter(({ node }) => node === canary);
@@ -36,7 +36,7 @@ export function orderDisruptions(
   }
   for (const visit of visits) chain(visit, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
-  let before: readonly Visit[] = [];
+  let before: readonly NodeDisruption[] = [];
   for (const number of new Set(visits.map(({ node }) => groupOf(node)))) {
     const group = visits.filter(({ node }) => groupOf(node) === number);
     orderGroup(group, { before, limit }, waits);
@@ -52,12 +52,12 @@ export function orderDisruptions(
 
 interface GroupLimits {
   /** The previous group, which must recover before this one begins. */
-  readonly before: readonly Visit[];
+  readonly before: readonly NodeDisruption[];
   readonly limit: number;
 }
 
 function orderGroup(
-  group: readonly Visit[],
+  group: readonly NodeDisruption[],
   { before, limit }: GroupLimits,
   waits: Map<string, readonly string[]>,
 ): void {
@@ -112,7 +112,7 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
 }
 
 /** All disruptive steps of one node, and the steps that must follow until the node counts as back. */
-interface Visit {
+interface NodeDisruption {
   readonly node: string;
   readonly role: 'controlplane' | 'worker';
   /** The node's disruptive steps, in dependency order. */
@@ -120,11 +120,11 @@ interface Visit {
   readonly until: readonly string[];
 }
 
-function visitsOf(
+function disruptionsByNode(
   steps: readonly Step[],
   nodes: readonly NodeSpec[],
   isDisruptive: (step: Step) => boolean,
-): readonly Visit[] {
+): readonly NodeDisruption[] {
   const sorted = inOrder(steps);
   const ancestors = ancestorsOf(steps);
   return nodes.flatMap((node) => {
@@ -145,7 +145,7 @@ function visitsOf(
 }
 
 /** Makes a node's disruptive steps run one after another. */
-function chain({ disruptive }: Visit, waits: Map<string, readonly string[]>): void {
+function chain({ disruptive }: NodeDisruption, waits: Map<string, readonly string[]>): void {
   for (const [index, step] of disruptive.entries()) {
     const before = disruptive[index - 1];
     if (before) waits.set(step.id, [...(waits.get(step.id) ?? []), before.id]);
@@ -153,8 +153,8 @@ function chain({ disruptive }: Visit, waits: Map<string, readonly string[]>): vo
 }
 
 function begin(
-  { disruptive }: Visit,
-  after: readonly Pick<Visit, 'until'>[],
+  { disruptive }: NodeDisruption,
+  after: readonly Pick<NodeDisruption, 'until'>[],
   waits: Map<string, readonly string[]>,
 ): void {
   const [first] = disruptive;

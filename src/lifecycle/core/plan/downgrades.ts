@@ -1,23 +1,23 @@
 /** Requires consent for each node that would be downgraded, since a file that is behind the cluster is usually an old copy. */
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
-import { confirmText, wordOf, type Consent } from '../consent/consent.ts';
+import { confirmText, consentToken, type Consent } from '../consent/consent.ts';
 import type { Draft } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import type { WayBack } from '../step/traits.ts';
+import type { VersionDowngrade } from '../step/traits.ts';
 
 export function downgradeConsents(step: Step): readonly Consent[] {
   const { goesBack } = traitsOf(step);
   const { node } = step;
   if (goesBack === undefined || node === undefined) return [];
   const loss = `${node} would be downgraded from ${goesBack.product} ${goesBack.from} to ${goesBack.to}`;
-  return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: catchUp(goesBack) }];
+  return [{ action: 'downgrade', subject: node, node, loss, need: 'required', hint: outdatedFileHint(goesBack) }];
 }
 
 /** Returns one finding per distinct downgrade. */
 export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
-  const ways = new Map<string, { readonly way: WayBack; readonly consents: Consent[] }>();
+  const ways = new Map<string, { readonly way: VersionDowngrade; readonly consents: Consent[] }>();
   for (const step of steps) {
     const way = traitsOf(step).goesBack;
     if (way === undefined) continue;
@@ -27,15 +27,15 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
   }
   return [...ways.values()].map(({ way, consents }) => {
     const nodes = [...new Set(consents.map(({ subject }) => subject))];
-    const missing = consents.map(wordOf).filter((word) => input.confirmed?.has(word) !== true);
+    const missing = consents.map(consentToken).filter((word) => input.confirmed?.has(word) !== true);
     return {
       ...byRule('downgrade'),
       message: `the file is behind the cluster: ${way.product} ${way.to} is a downgrade from ${way.from} for ${nodes.join(', ')}`,
-      ...(missing.length > 0 && { hint: `${catchUp(way)} The downgrade needs ${confirmText(missing)}.` }),
+      ...(missing.length > 0 && { hint: `${outdatedFileHint(way)} The downgrade needs ${confirmText(missing)}.` }),
     };
   });
 }
 
-function catchUp({ product, from }: WayBack): string {
+function outdatedFileHint({ product, from }: VersionDowngrade): string {
   return `If the file is an old copy, fetch the newer one, or write \`${product.toLowerCase()}: ${from}\`.`;
 }

@@ -6,8 +6,8 @@ import type { Cluster } from '../../../spec/model.ts';
 import { criticalPathMs } from '../step/estimates.ts';
 import type { Step } from '../step/step.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
-import { takesTurns } from './invariants.ts';
-import { lookAtWindows, momentText, type WindowLook } from './maintenance-window.ts';
+import { countsTowardDisruptionLimit } from './invariants.ts';
+import { windowStateAt, momentText, type WindowState } from './maintenance-window.ts';
 import { withoutSteps, type HeldStep, type Plan } from './plan.ts';
 import { windowsOf } from '../../../observe/facts/waves.ts';
 import { SKIP_WINDOW, type Confirmed } from '../consent/consent.ts';
@@ -23,16 +23,20 @@ export interface WindowInput {
 }
 
 /** Whether the step may begin now, so that it ends while its window is open. */
-export function lookAtWindow(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowLook {
+export function stepWindowState(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowState {
   if (begun?.has(step.node ?? '') === true) return { kind: 'open' };
-  if (step.node === undefined || confirmed?.has(SKIP_WINDOW) === true || !takesTurns(step, observation))
+  if (
+    step.node === undefined ||
+    confirmed?.has(SKIP_WINDOW) === true ||
+    !countsTowardDisruptionLimit(step, observation)
+  )
     return { kind: 'open' };
-  return lookAtWindows(windowsOf(cluster, step.node), now, step.estimateMs);
+  return windowStateAt(windowsOf(cluster, step.node), now, step.estimateMs);
 }
 
 /** Moves the steps that must wait for a window from `steps` to `held`. */
 export function holdSteps(plan: Plan, input: WindowInput): Plan {
-  return hold(plan, input.cluster, (step) => lookAtWindow(step, input));
+  return hold(plan, input.cluster, (step) => stepWindowState(step, input));
 }
 
 /** In unattended runs, changes to the pod network and storage also wait for the cluster's window. */
@@ -42,12 +46,12 @@ export function holdDisruptions(
 ): Plan {
   return hold(plan, cluster, (step) =>
     traitsOf(step).disruptsPods === true
-      ? lookAtWindows(windowsOf(cluster, ''), observation.at, step.estimateMs)
+      ? windowStateAt(windowsOf(cluster, ''), observation.at, step.estimateMs)
       : { kind: 'open' },
   );
 }
 
-function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step) => WindowLook): Plan {
+function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step) => WindowState): Plan {
   const held = new Map<string, HeldStep>();
   for (const step of plan.steps) {
     const look = windowOf(step);
@@ -80,7 +84,11 @@ export function isIndependent({ kind, impact }: Step): boolean {
   return impact === 'live' && (kind === 'change-config' || kind === 'write-node');
 }
 
-function untilText(step: Step, { opensAt }: WindowLook & { kind: 'closed' }, cluster: Pick<Cluster, 'limits'>): string {
+function untilText(
+  step: Step,
+  { opensAt }: WindowState & { kind: 'closed' },
+  cluster: Pick<Cluster, 'limits'>,
+): string {
   const [window] = windowsOf(cluster, step.node ?? '');
   return opensAt === undefined
     ? `none is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`

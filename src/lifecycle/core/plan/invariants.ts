@@ -10,7 +10,14 @@ import { nodeIn, unread, valueOf, type Observation } from '../../../observe/fact
 import { etcdOf } from '../../../observe/inventory/etcd.ts';
 import { unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import { controlPlanes } from '../../../spec/model.ts';
-import { confirmText, destroyConsent, wordOf, wordsFor, type Confirmed, type Consent } from '../consent/consent.ts';
+import {
+  confirmText,
+  destroyConsent,
+  consentToken,
+  consentTokens,
+  type Confirmed,
+  type Consent,
+} from '../consent/consent.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
@@ -46,7 +53,7 @@ export function violationsOf(
 ): readonly Violation[] {
   // If the user confirms machines individually, suggest the missing individual consent and not the blanket one.
   const namesMachines = ofPlan.some(
-    (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(wordOf(one)),
+    (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(consentToken(one)),
   );
   const consents = namesMachines ? ofPlan.map(withoutCover) : ofPlan;
   const ofSteps = steps.flatMap((step) => [...consentViolations(step, input), ...quorumViolations(step, [], input)]);
@@ -60,7 +67,7 @@ export function violationsOf(
     // Take `coveredBy` from the plan's consents, since a step's own consent lacks it.
     ...ofSteps.map((one) => {
       const planned = consents.find(
-        (consent) => consent.loss === one.consent?.loss && wordOf(consent) === wordOf(one.consent),
+        (consent) => consent.loss === one.consent?.loss && consentToken(consent) === consentToken(one.consent),
       );
       return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
     }),
@@ -103,7 +110,7 @@ export function isDisruption(step: Step, observation: Observation): boolean {
  * True if the step is subject to the disruption limits. That includes service restarts, so that a kubelet or API server cannot fail on all
  * nodes at once.
  */
-export function takesTurns(step: Step, observation: Observation): boolean {
+export function countsTowardDisruptionLimit(step: Step, observation: Observation): boolean {
   return isDisruption(step, observation) || (traitsOf(step).restartsService === true && step.node !== undefined);
 }
 
@@ -111,7 +118,7 @@ export function takesTurns(step: Step, observation: Observation): boolean {
 function orderViolations(steps: readonly Step[], input: InvariantInput): readonly Violation[] {
   const planes = new Set(controlPlanes(input.cluster).map((node) => node.name));
   const disruptive = steps.filter(
-    (step) => step.node !== undefined && planes.has(step.node) && takesTurns(step, input.observation),
+    (step) => step.node !== undefined && planes.has(step.node) && countsTowardDisruptionLimit(step, input.observation),
   );
   return unorderedPlanes(steps, disruptive).map(([left, right]) => ({
     invariant: 'control-planes-together',
@@ -191,7 +198,7 @@ function consentViolations(step: Step, input: InvariantInput): readonly Violatio
 }
 
 function unconfirmed(consent: Consent, step: string, { confirmed }: InvariantInput): readonly Violation[] {
-  if (confirmed.has(wordOf(consent))) return [];
+  if (confirmed.has(consentToken(consent))) return [];
   return [{ invariant: 'unconfirmed', step, message: consent.loss, hint: confirmHint([consent]), consent }];
 }
 
@@ -208,7 +215,7 @@ export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 
 function confirmHint(consents: readonly Consent[]): string {
   const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
   const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
-  return `${lead}, run it again with ${confirmText(wordsFor(consents))}.`;
+  return `${lead}, run it again with ${confirmText(consentTokens(consents))}.`;
 }
 
 export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `ichor destroy`.';
@@ -216,7 +223,7 @@ export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `
 function quorumViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
   if (step.node === undefined || !isDisruption(step, input.observation)) return [];
   const away = inDisruption.flatMap(({ node }) => node ?? []);
-  const why = whyQuorumNeeds(step.node, input, { away, leavesEtcd: traitsOf(step).leavesEtcd === true });
+  const why = quorumLossWithout(step.node, input, { away, leavesEtcd: traitsOf(step).leavesEtcd === true });
   if (why === undefined) return [];
   const isWipe = why.invariant === 'quorum' && traitsOf(step).destroys !== undefined;
   return [{ ...why, step: step.id, ...(isWipe && { hint: `${why.hint} ${GIVE_UP_HINT}` }) }];
@@ -226,7 +233,7 @@ function quorumViolations(step: Step, inDisruption: readonly Step[], input: Inva
  * Checks that etcd keeps quorum without this node and the nodes in `away`. Unhealthy voters count towards the cluster size. A single-voter
  * cluster is exempt.
  */
-export function whyQuorumNeeds(
+export function quorumLossWithout(
   node: string,
   { cluster, observation }: Pick<InvariantInput, 'cluster' | 'observation'>,
   { away = [], leavesEtcd = false }: { readonly away?: Texts; readonly leavesEtcd?: boolean } = {},
@@ -259,7 +266,7 @@ export function whyQuorumNeeds(
 }
 
 function limitViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
-  if (!takesTurns(step, input.observation)) return [];
+  if (!countsTowardDisruptionLimit(step, input.observation)) return [];
   const roleOf = (name: string | undefined): string | undefined =>
     input.cluster.nodes.find((node) => node.name === name)?.role;
   const role = roleOf(step.node);

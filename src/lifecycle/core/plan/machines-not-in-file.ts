@@ -7,7 +7,7 @@ import type { UnlistedMachine } from '../../../observe/inventory/unlisted.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster } from '../../../spec/model.ts';
-import { about } from '../step/node-finding.ts';
+import { findingAboutNode } from '../step/node-finding.ts';
 
 export function inventoryFindings(
   cluster: Cluster,
@@ -16,7 +16,7 @@ export function inventoryFindings(
 ): readonly Finding[] {
   const conflicts = cluster.nodes.flatMap((node) => {
     const conflict = inventory.bindings.find(({ spec }) => spec === node)?.conflict;
-    return conflict === undefined ? [] : about(node, { severity: 'error', ...conflict });
+    return conflict === undefined ? [] : findingAboutNode(node, { severity: 'error', ...conflict });
   });
   return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...silentFindings(observation)];
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MaintenanceWindow } from '../../../spec/model.ts';
-import { lookAtWindows, momentText } from './maintenance-window.ts';
+import { windowStateAt, momentText } from './maintenance-window.ts';
 
 const HOUR = 3_600_000;
 /** Saturday evening until Sunday morning. */
@@ -37,7 +37,7 @@ describe('a maintenance window', () => {
     ['in summer', DAILY, '2026-07-01T12:00:00Z', 1, '2026-07-02T05:00:00.000Z'],
     ['in winter', DAILY, '2026-12-01T12:00:00Z', 1, '2026-12-02T06:00:00.000Z'],
   ])('%s', (...[, window, now, hours, expected]) => {
-    const look = lookAtWindows([window], at(now), hours * HOUR);
+    const look = windowStateAt([window], at(now), hours * HOUR);
 
     const opens =
       look.kind === 'open' ? 'open' : look.opensAt === undefined ? 'never' : new Date(look.opensAt).toISOString();
@@ -47,11 +47,11 @@ describe('a maintenance window', () => {
   test('windows that touch are one', () => {
     const allDay: MaintenanceWindow = { days: [0, 1, 2, 3, 4, 5, 6], from: 0, to: 0, timezone: 'UTC' };
 
-    expect(lookAtWindows([allDay], at('2026-12-23T23:59:00Z'), 30 * HOUR)).toEqual({ kind: 'open' });
+    expect(windowStateAt([allDay], at('2026-12-23T23:59:00Z'), 30 * HOUR)).toEqual({ kind: 'open' });
   });
 
   test('without one any time will do', () => {
-    expect(lookAtWindows([], 0, HOUR)).toEqual({ kind: 'open' });
+    expect(windowStateAt([], 0, HOUR)).toEqual({ kind: 'open' });
   });
 
   test('a moment is told by the clocks there', () => {

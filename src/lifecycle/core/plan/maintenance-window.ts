@@ -1,7 +1,7 @@
 /** Converts the file's maintenance windows to timestamps, respecting their time zone and daylight saving time. */
 import type { MaintenanceWindow } from '../../../spec/model.ts';
 
-export type WindowLook =
+export type WindowState =
   | { readonly kind: 'open' }
   /** `opensAt` is the start of the next window that is long enough, in epoch milliseconds; absent if there is none. */
   | { readonly kind: 'closed'; readonly opensAt?: number };
@@ -10,7 +10,7 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
 /** Checks whether work lasting `takesMs` may begin now. Always open if there are no windows. */
-export function lookAtWindows(windows: readonly MaintenanceWindow[], now: number, takesMs: number): WindowLook {
+export function windowStateAt(windows: readonly MaintenanceWindow[], now: number, takesMs: number): WindowState {
   if (windows.length === 0) return { kind: 'open' };
   const fitting = spansAround(windows, now).find(
     ({ opensAt, closesAt }) => closesAt > now && Math.max(now, opensAt) + takesMs <= closesAt,
@@ -44,8 +44,8 @@ function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: numbe
   if (!days.includes(new Date(midnight).getUTCDay())) return undefined;
   const end = to > from ? to : to + 24 * 60;
   return {
-    opensAt: momentOf(midnight + from * MINUTE_MS, timezone),
-    closesAt: momentOf(midnight + end * MINUTE_MS, timezone),
+    opensAt: wallClockToTimestamp(midnight + from * MINUTE_MS, timezone),
+    closesAt: wallClockToTimestamp(midnight + end * MINUTE_MS, timezone),
   };
 }
 
@@ -61,7 +61,7 @@ function wallClock(moment: number, timezone: string): number {
 }
 
 /** Converts local time to a timestamp. Two passes are needed, since the UTC offset may change near that time. */
-function momentOf(wall: number, timezone: string): number {
+function wallClockToTimestamp(wall: number, timezone: string): number {
   const about = wall - (wallClock(wall, timezone) - wall);
   return about + wall - wallClock(about, timezone);
 }

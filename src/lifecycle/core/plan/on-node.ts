@@ -8,7 +8,7 @@ import { afterLeftovers, planLeftovers } from '../precautions/leftovers.ts';
 import { passGates } from '../precautions/pass-gates.ts';
 import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
 import { planOf } from './finish-plan.ts';
-import { takesTurns } from './invariants.ts';
+import { countsTowardDisruptionLimit } from './invariants.ts';
 import type { Plan } from './plan.ts';
 
 /** `add` adds the command's own steps. `isForGood` means that the node leaves the cluster. */
@@ -24,7 +24,7 @@ export function planOnNode(
   planLeftovers(draft, isForGood && !answers ? [node] : []);
   const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? [])];
   // Skip this node's overdue gates, since the command may be its repair. Skip all overdue gates if nothing is disrupted.
-  const isGated = draft.steps.some((step) => takesTurns(step, input.observation));
+  const isGated = draft.steps.some((step) => countsTowardDisruptionLimit(step, input.observation));
   const needless = passGates.among(draft.steps).filter((step) => !isGated || step.node === node);
   const steps = draft.steps.filter((step) => !needless.some(({ id }) => id === step.id));
   return planOf({ ...draft, steps: [...afterLeftovers({ ...draft, steps })], findings });

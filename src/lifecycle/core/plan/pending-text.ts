@@ -10,12 +10,12 @@ import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-im
 import { withoutNodeName } from '../step/outcome.ts';
 import type { LeftStep } from './plan.ts';
 
-const MOST_NAMES = 3;
+const MAX_NAMES = 3;
 
 /** `cp-1, w-1`, or `5 nodes`. */
 export function nodesText(nodes: readonly string[]): string {
   const names = [...new Set(nodes)];
-  return names.length > MOST_NAMES ? `${names.length} nodes` : names.join(', ');
+  return names.length > MAX_NAMES ? `${names.length} nodes` : names.join(', ');
 }
 
 /** The nodes as the subject of a regular verb: `w-1 needs`, or `5 nodes need`. */
@@ -30,8 +30,8 @@ export function settingsText(differences: readonly ConfigDifference[]): string {
     new Set(alike.map(nameOf)).size === 1 ? nameOf(alike[0]) : section,
   );
   const all = [...new Set(differences.flatMap((one) => versionsText(one) ?? [])), ...sections];
-  const more = all.length > MOST_NAMES ? ` and ${all.length - MOST_NAMES} more` : '';
-  return `${all.slice(0, MOST_NAMES).join(', ')}${more}`;
+  const more = all.length > MAX_NAMES ? ` and ${all.length - MAX_NAMES} more` : '';
+  return `${all.slice(0, MAX_NAMES).join(', ')}${more}`;
 }
 
 /** Explains why an unattended run skips these steps, merging reasons that several nodes share. */

@@ -1,7 +1,7 @@
 /** The images that a plan has machines pull from an Image Factory, and what their schematics would make public. */
 import { isContainer } from '../../../catalog/platforms.ts';
-import { publicationsOf, type ImageWish } from '../../../images/factory/provide-images.ts';
-import { installerWish, mediaWish } from '../../../images/node-wishes.ts';
+import { publicationsOf, type RequiredImage } from '../../../images/factory/provide-images.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
 import { valueOf } from '../../../observe/facts/observation.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { Consent } from '../consent/consent.ts';
@@ -13,14 +13,17 @@ const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk'
 /** Step kinds that cause a machine to pull its installer. */
 const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
 
-export function pulledImages(cluster: Cluster, steps: readonly Pick<Step, 'kind' | 'node'>[]): readonly ImageWish[] {
+export function pulledImages(
+  cluster: Cluster,
+  steps: readonly Pick<Step, 'kind' | 'node'>[],
+): readonly RequiredImage[] {
   const pulling = steps.filter(({ kind }) => PULLING.has(kind));
   return cluster.nodes.flatMap((node) => {
     const own = pulling.filter((step) => step.node === node.name);
     if (isContainer(node) || own.length === 0) return [];
     return [
-      installerWish(cluster, node),
-      ...(own.some(({ kind }) => BOOTING.has(kind)) ? [mediaWish(cluster, node)] : []),
+      requiredInstaller(cluster, node),
+      ...(own.some(({ kind }) => BOOTING.has(kind)) ? [requiredMedia(cluster, node)] : []),
     ];
   });
 }

@@ -3,7 +3,7 @@
  * individually.
  */
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
-import { systemDisksWord, type Consent } from '../consent/consent.ts';
+import { systemDisksToken, type Consent } from '../consent/consent.ts';
 import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -23,7 +23,7 @@ export function coverSystemDisks(
   };
   return consents.map((consent) =>
     consent.action === 'destroy' || isSystemDisk(consent)
-      ? { ...consent, coveredBy: systemDisksWord(cluster.name) }
+      ? { ...consent, coveredBy: systemDisksToken(cluster.name) }
       : consent,
   );
 }

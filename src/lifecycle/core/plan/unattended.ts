@@ -2,7 +2,7 @@
  * Decides which steps may run unattended; the runner applies this filter in every round. It uses traits and impacts, never kind names: a step
  * that changes anything is left to the user unless it has `isRoutine`.
  */
-import { wordOf, type Consent } from '../consent/consent.ts';
+import { consentToken, type Consent } from '../consent/consent.ts';
 import { isHolderOf } from '../../../observe/facts/holder.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { windowsOf } from '../../../observe/facts/waves.ts';
@@ -104,7 +104,7 @@ function leftStep(step: Step, context: Context): LeftStep | undefined {
   if (before.length === 0 && traitsOf(step).milestone === 'answers')
     return { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] };
   const asked = context.required.filter(({ node }) => node === undefined || node === step.node);
-  const confirm = [...ownConsents(step, context), ...asked].map(wordOf);
+  const confirm = [...ownConsents(step, context), ...asked].map(consentToken);
   const why = whyNotUnattended(step, context) ?? asked[0]?.loss;
   if (why !== undefined) return { step, to: 'person', why: `${kindOf(step).describe(step)}: ${why}`, confirm };
   return before.length === 0 ? undefined : { step, to: 'person', confirm };

@@ -13,7 +13,9 @@ import { partForNodes, type Plan } from './plan.ts';
 /** Restricts the plan to these nodes. A node that must wait for unselected nodes is listed under `differences`. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
   const findings = whole.findings.map((finding) =>
-    isBesideTheRun(finding, names, { cluster, observation }) ? { ...finding, severity: 'warning' as const } : finding,
+    isUnrelatedDiskError(finding, names, { cluster, observation })
+      ? { ...finding, severity: 'warning' as const }
+      : finding,
   );
   const part = partForNodes({ ...whole, findings }, names);
   const plan = withWaveWarning(
@@ -46,7 +48,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
 }
 
 /** True for a disk error on an unselected node, which does not fail the run unless etcd may be waiting for that control plane. */
-function isBesideTheRun(
+function isUnrelatedDiskError(
   { severity, rule, node }: Plan['findings'][number],
   names: ReadonlySet<string>,
   { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>,

@@ -2,7 +2,7 @@
 import { etcdAlarms } from '../../../observe/facts/node-state.ts';
 import { planGitOps } from './resume-gitops.ts';
 import { planGates } from './pass-gates.ts';
-import { takesTurns } from '../plan/invariants.ts';
+import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import { planBudgets } from './resume-budget.ts';
 import type { Step } from '../step/step.ts';
 import type { Draft } from '../step/draft.ts';
@@ -24,6 +24,8 @@ export function afterLeftovers({ input, steps }: Draft): readonly Step[] {
   const first = steps.filter((step) => traitsOf(step).cleansUp).map(({ id }) => id);
   if (first.length === 0) return steps;
   return steps.map((step) =>
-    takesTurns(step, input.observation) ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...first])] } : step,
+    countsTowardDisruptionLimit(step, input.observation)
+      ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...first])] }
+      : step,
   );
 }

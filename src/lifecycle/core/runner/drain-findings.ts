@@ -3,7 +3,12 @@ import { messageOf } from '../../../base/errors.ts';
 import { guards } from '../../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
-import { previewDrain, type ClusterLoad, type DrainManner, type OpenNode } from '../../../kubernetes/drain/preview.ts';
+import {
+  previewDrain,
+  type ClusterLoad,
+  type DrainPreviewOptions,
+  type OpenNode,
+} from '../../../kubernetes/drain/preview.ts';
 import { CORDON } from '../../../kubernetes/drain/taints.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
@@ -84,7 +89,7 @@ export async function withDrainFindings(
 }
 
 /** Simulates the plan's uncordons, which run before any drain. */
-function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<Surroundings, 'manner'> {
+function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<DrainContext, 'manner'> {
   const { kubernetes } = observation;
   const freed = uncordon.among(steps).flatMap(({ node }) => registeredNode(node, observation) ?? []);
   if (freed.length === 0 || kubernetes.kind === 'unread') return { load, observation };
@@ -140,16 +145,16 @@ function isDrained(step: Step, observation: Observation): boolean {
   return isDisruption(step, observation) && traitsOf(step).drains === true;
 }
 
-interface Surroundings {
+interface DrainContext {
   readonly load: ClusterLoad;
   readonly observation: Observation;
-  readonly manner: DrainManner;
+  readonly manner: DrainPreviewOptions;
 }
 
 function findingsOf(
   name: string,
   node: KubernetesNodeObservation,
-  { load, observation, manner }: Surroundings,
+  { load, observation, manner }: DrainContext,
 ): readonly Finding[] {
   if (!hasNodeForPodsOf(node, observation)) return outageOf(name, node, load);
   return previewDrain(node.name, load, manner).map(({ kind, blocks, message, hint }) => ({

@@ -18,7 +18,7 @@ import type { Step } from '../step/step.ts';
 /** A deleted node's claims remain, and keep their pods from starting elsewhere. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
-  const warn = warningsOf(step.node ?? node, step.node ?? node);
+  const warn = volumeWarningFactory(step.node ?? node, step.node ?? node);
   return [
     ...warn(
       'these volumes are on the machine that is removed',
@@ -36,14 +36,14 @@ export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding
 export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
   const node = registeredNode(name, observation)?.name;
-  const isWiped = wipesOf(step, nodeIn(observation, name)?.facts);
+  const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
   const pathOf = (claim: string): string | undefined => load.claimPaths?.get(claim);
   const claims = claimsOn(node, load);
   const wiped = claims.filter((claim) => pathOf(claim) !== undefined && isWiped(pathOf(claim) ?? ''));
   // A CSI driver does not report a volume's path.
   const unknown = claims.filter((claim) => pathOf(claim) === undefined);
   const hint = 'Copy it first if you need it. The claims stay bound.';
-  const warn = warningsOf(name, name);
+  const warn = volumeWarningFactory(name, name);
   return [
     ...warn('the data of these claims is wiped', withUsers(wiped, load), hint),
     ...warn('the data of these claims is on one of its disks, and may be wiped', withUsers(unknown, load), hint),
@@ -64,7 +64,7 @@ function lastReplicas(
     .map(({ name }) => name);
 }
 
-function warningsOf(
+function volumeWarningFactory(
   node: string | undefined,
   shown: string,
 ): (what: string, names: readonly string[], hint: string) => readonly Finding[] {
@@ -82,7 +82,7 @@ function warningsOf(
 }
 
 /** Returns a predicate that is true if the step wipes a given directory or device on the node. */
-function wipesOf(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
+function wipedPathMatcher(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const { volumes: ids = [], disks = [] } = traitsOf(step).wipes ?? {};
   const devices = ((facts && valueOf(facts.disks)) ?? [])

@@ -15,7 +15,7 @@ import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster } from '../../../spec/model.ts';
-import { confirmText, wordOf } from '../consent/consent.ts';
+import { confirmText, consentToken } from '../consent/consent.ts';
 import type { GivenConsents, Subjects } from '../consent/given-consents.ts';
 import { whyNoLease } from '../engine/run-lease.ts';
 import {
@@ -133,7 +133,7 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
   const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
   // A rebuild has listed the images of its later rounds already.
   if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
-  const distinct = [...new Map(all.map((one) => [`${wordOf(one)} ${one.loss}`, one])).values()];
+  const distinct = [...new Map(all.map((one) => [`${consentToken(one)} ${one.loss}`, one])).values()];
   const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
   const ambiguous = given.settle(consents);
   const findings = [

@@ -6,10 +6,10 @@ import { BusyError, ERROR_CODES, IchorError, type IchorErrorCode } from '../../.
 import { optional } from '../../../base/record.ts';
 import { sleep } from '../../../base/system.ts';
 import type { SavedFile, VipDrill } from '../step/step-context.ts';
-import { wordOf, type Consent } from '../consent/consent.ts';
+import { consentToken, type Consent } from '../consent/consent.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { firstRefusal, isDisruption } from '../plan/invariants.ts';
-import { preparingSteps, whyMoved, withoutSteps } from '../plan/plan.ts';
+import { preparingSteps, whyPlanIsStale, withoutSteps } from '../plan/plan.ts';
 import { fleetOf } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -88,7 +88,7 @@ async function runRounds(session: Session): Promise<Ending> {
     const outcomes = await perform(operation, run, preparing);
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
-    const failure = worstOf(outcomes);
+    const failure = worstFailure(outcomes);
     if (failure !== undefined) return failure;
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
       return operation.end(run);
@@ -137,13 +137,13 @@ function missing(
   keyOf: (consent: Consent) => string,
 ): readonly (readonly Consent[])[] {
   const open = (plan.consents ?? []).filter(
-    (one) => one.need === need && !parts.consents.words.has(wordOf(one)) && !asked.has(wordOf(one)),
+    (one) => one.need === need && !parts.consents.words.has(consentToken(one)) && !asked.has(consentToken(one)),
   );
   return [...new Set(open.map(keyOf))].map((key) => open.filter((one) => keyOf(one) === key));
 }
 
 async function ask({ parts, request, asked }: Session, consents: readonly Consent[]): Promise<boolean> {
-  for (const consent of consents) asked.add(wordOf(consent));
+  for (const consent of consents) asked.add(consentToken(consent));
   if (request.expected !== undefined || (await request.askConsent?.(consents)) !== true) return false;
   for (const consent of consents) parts.consents.grant(consent);
   return true;
@@ -153,7 +153,7 @@ async function ask({ parts, request, asked }: Session, consents: readonly Consen
 async function admit(session: Session, reading: Reading, isFirst: boolean): Promise<readonly Step[]> {
   const { request, approved } = session;
   const { plan, input, note } = reading;
-  const moved = isFirst && request.expected !== undefined ? whyMoved(request.expected, plan) : undefined;
+  const moved = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
   if (moved !== undefined)
     throw new IchorError('world-moved', `the plan is out of date: ${moved}`, {
       hint: 'Give the same `--confirm`, `--node` and `--prune` as `ichor plan` had. If they are the same, make and review a new plan.',
@@ -169,7 +169,7 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
   if (needsApproval || (!isReviewed && steps.some((step) => traitsOf(step).isOfStage)))
     request.onPlan?.(plan, note, input.observation);
   await refuseViolations(session, reading, steps);
-  if (isFirst) tellOfLease(request, reading);
+  if (isFirst) warnIfNoLease(request, reading);
   if (needsApproval && (await request.approve?.(plan)) === false)
     throw new IchorError('refused', 'the plan was not approved', {
       hint: isFirst ? 'Nothing was changed.' : 'The steps of the earlier plan are done.',
@@ -201,7 +201,7 @@ async function refuseViolations(session: Session, reading: Reading, steps: reado
 }
 
 /** Warns before approval if the run cannot take the Lease, unless the cluster does not exist yet. */
-function tellOfLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
+function warnIfNoLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
   const why = whyNoLease(observation);
   if (why !== undefined && observation.nodes.some(({ reached }) => reached.kind === 'secure'))
     onNote?.(noLeaseText(why));
@@ -222,7 +222,7 @@ async function takeLease({ parts, operation, request, signal }: Session, { input
     request.onNote?.(noLeaseText(lease.why));
   }
   if (lease?.kind !== 'held' || lease.releasedBy === undefined) return;
-  const moved = whyMoved(plan, (await readOperation(parts, operation, signal)).plan);
+  const moved = whyPlanIsStale(plan, (await readOperation(parts, operation, signal)).plan);
   if (moved !== undefined)
     throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
       hint: `The plan is out of date (${moved}), and was not run. Check that your files are current, then run this again.`,
@@ -230,7 +230,7 @@ async function takeLease({ parts, operation, request, signal }: Session, { input
 }
 
 /** A failure on a node is more useful than the steps that it blocked; a refusal is more useful than a deadline. */
-function worstOf(outcomes: readonly StepOutcome[]): Ending | undefined {
+function worstFailure(outcomes: readonly StepOutcome[]): Ending | undefined {
   const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? [outcome.error] : []));
   const rank = (code: IchorErrorCode): number => [4, 3, 1, 5].indexOf(ERROR_CODES[code].exit);
   const [worst] = failures.toSorted((left, right) => rank(left.code) - rank(right.code));

@@ -1,7 +1,7 @@
 /** Defines a cluster-wide step whose effect is not visible in node facts. Its action must be idempotent and verify its own effect. */
 import type { StepContext } from './step-context.ts';
 import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
-import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Outcome } from './outcome.ts';
 import { defineStep, done, due, GO, wait, type Admission, type StepKind } from './step-kind.ts';
@@ -55,7 +55,7 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
 function whenSettled({ nodes, kubernetes }: Observation): Admission {
   for (const node of nodes.filter(({ facts }) => facts.etcd.kind === 'read')) {
     if (!isVoter(node)) return wait(`every control plane to be a healthy voter: ${etcdText(node)}`);
-    const late = lateParts(node).find(({ part }) => part.startsWith('kube'));
+    const late = laggingComponents(node).find(({ part }) => part.startsWith('kube'));
     if (late !== undefined) return wait(`${late.part} on ${node.node} (${late.why})`);
   }
   return kubernetes.kind === 'read' ? GO : wait(`the Kubernetes API (${kubernetes.why})`);

@@ -10,7 +10,7 @@ import type { Digest } from '../../../observe/machine-config/digest.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { identify, type Inventory } from '../../../observe/inventory/inventory.ts';
-import { wordOf, type Confirmed, type Consent, type ConsentAction } from '../consent/consent.ts';
+import { consentToken, type Confirmed, type Consent, type ConsentAction } from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
 
 export interface Draft {
@@ -31,15 +31,15 @@ export function draftOf(input: PlanInput): Draft {
 }
 
 /** Records the consent in the plan, and returns true if it was given. */
-export function asks({ input, consents }: Draft, consent: Consent): boolean {
-  const isGiven = input.confirmed?.has(wordOf(consent)) === true;
+export function requestConsent({ input, consents }: Draft, consent: Consent): boolean {
+  const isGiven = input.confirmed?.has(consentToken(consent)) === true;
   if (isGiven || consent.need !== 'override') consents.push(consent);
   return isGiven;
 }
 
 /** Records an optional consent for a node, and returns true if it was given. */
-export function offers(draft: Draft, action: ConsentAction, node: string, loss: string): boolean {
-  return asks(draft, { action, subject: node, node, loss, need: 'optional' });
+export function offerConsent(draft: Draft, action: ConsentAction, node: string, loss: string): boolean {
+  return requestConsent(draft, { action, subject: node, node, loss, need: 'optional' });
 }
 
 export function fleetOf({ cluster, admitted = [] }: PlanInput): Fleet {

@@ -1,13 +1,13 @@
 /** Checks that a disrupted node has recovered: it is back in etcd and Kubernetes, and is schedulable. */
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
-import { isOfBoot } from '../../../observe/facts/kubernetes.ts';
+import { hasReportedInBoot } from '../../../observe/facts/kubernetes.ts';
 import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
 import { etcdText, isVoter, readyWait } from '../../../observe/facts/node-state.ts';
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 
 /** The node's state before the disruption, which it must reach again. */
-export interface NodePlace {
+export interface ExpectedNodeState {
   readonly isVoter: boolean;
   /** The Node is Ready, or lacks only a CNI in a cluster without one. */
   readonly isReady: boolean;
@@ -17,7 +17,7 @@ export interface NodePlace {
 }
 
 /** Returns undefined once the node has recovered. */
-export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement | undefined {
+export function awaitRecovery(node: NodeObservation, place: ExpectedNodeState): Judgement | undefined {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
   if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
@@ -26,7 +26,7 @@ export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement |
   const waitsForCni = place.mayWaitForCni && kubernetes?.waitsForCni === true;
   if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return pending(readyWait(node));
   const bootId = valueOf(node.facts.bootId);
-  if (bootId !== undefined && kubernetes.bootId !== undefined && !isOfBoot(kubernetes, bootId))
+  if (bootId !== undefined && kubernetes.bootId !== undefined && !hasReportedInBoot(kubernetes, bootId))
     return pending(`the kubelet of ${node.node} to report after the reboot`);
   if (!stage.ready && !waitsForCni) return pending(`Talos on ${node.node} to be ready`);
   // Ignore Ichor's own cordon, which is removed last.
@@ -37,14 +37,14 @@ export function awaitPlace(node: NodeObservation, place: NodePlace): Judgement |
   );
 }
 
-export type PlaceArguments = { role: NodeSpec['role']; cni: string; cordoned: boolean };
+export type RecoveryArguments = { role: NodeSpec['role']; cni: string; cordoned: boolean };
 
-/** The facts that a step remembers about a healthy node before it disrupts it: `awaitHealthyPlace` reads them. */
-export function placeArguments(
+/** The facts that a step remembers about a healthy node before it disrupts it: `awaitHealthyNode` reads them. */
+export function recoveryArguments(
   { network }: Pick<Cluster, 'network'>,
   { role }: Pick<NodeSpec, 'role'>,
   { facts }: NodeObservation,
-): PlaceArguments {
+): RecoveryArguments {
   const registered = valueOf(facts.kubernetesNode);
   return {
     role,
@@ -56,8 +56,8 @@ export function placeArguments(
 }
 
 /** Returns undefined once the node is fully healthy for its role. */
-export function awaitHealthyPlace({ args }: Step<PlaceArguments>, node: NodeObservation): Judgement | undefined {
-  return awaitPlace(node, {
+export function awaitHealthyNode({ args }: Step<RecoveryArguments>, node: NodeObservation): Judgement | undefined {
+  return awaitRecovery(node, {
     isVoter: args.role === 'controlplane',
     isReady: true,
     mayWaitForCni: args.cni === 'none',

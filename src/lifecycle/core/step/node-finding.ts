@@ -2,7 +2,10 @@
 import type { Finding } from '../../../spec/finding.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 
-export function about(node: NodeSpec, remark: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>): Finding {
+export function findingAboutNode(
+  node: NodeSpec,
+  remark: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>,
+): Finding {
   const where = node.origin.where;
   return { ...remark, node: node.name, ...(where === undefined ? {} : { where }) };
 }

@@ -5,7 +5,7 @@
 import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 
@@ -20,7 +20,7 @@ export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDif
   // A reboot would undo an upgrade that is in its first boot.
   if (effect?.kind === 'reboot' && valueOf(mayFallBack) === true) return false;
   if (valueOf(stage)?.stage === 'booting') return true;
-  const failing = lateParts(observed).map(({ part }) => part);
+  const failing = laggingComponents(observed).map(({ part }) => part);
   if (effect?.kind === 'restart') return effect.services?.some((name) => failing.includes(name)) === true;
   const isEtcdSick = hasEtcd(observed) && !isVoter(observed) && !hasLostLeader(observed);
   if (path.startsWith('cluster.etcd')) return isEtcdSick || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');

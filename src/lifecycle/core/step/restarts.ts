@@ -7,7 +7,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
-import { lateParts } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import { faulty, pending, type Judgement } from './step-kind.ts';
 
 /** The facts that `judgeRestarts` needs. */
@@ -16,7 +16,7 @@ export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'api
 /** How long a component must stay up: an API server may exit just after passing `/readyz`, and Talos restarts a failed service after 5 s. */
 const STEADY_MS = 6_000;
 /** The longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits within this time. */
-const BLIND_MS = 30_000;
+const UNPROBED_STEADY_MS = 30_000;
 
 export interface Restarts {
   /** The components that the change may restart. */
@@ -34,7 +34,7 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
   const earlier = before && nodeIn(before, node.node)?.facts;
   const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
   const late = [
-    ...lateParts(node),
+    ...laggingComponents(node),
     ...(cri === undefined ? [] : [{ part: 'cri', why: cri.message ?? `it is ${cri.state}` }]),
     ...(apiServer.kind === 'unread' && earlier?.apiServer.kind === 'read'
       ? [{ part: 'kube-apiserver', why: apiServer.why }]
@@ -55,7 +55,7 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
     ].join('; '),
     ...(hasNoProbe && {
       steady: {
-        ms: isBlind ? BLIND_MS : STEADY_MS,
+        ms: isBlind ? UNPROBED_STEADY_MS : STEADY_MS,
         waitingFor: `${parts.join(', ')} on ${node.node} to keep running`,
         mark: JSON.stringify([isBlind, parts.map((part) => now[part])]),
       },

@@ -1,7 +1,7 @@
 /** Changes a running node's config. The config is read and sent over the same connection, after a dry run on the node. */
 import { IchorError } from '../../../base/errors.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
-import { isTried, readActiveMachineConfig, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readActiveMachineConfig, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
 import type { OpenNode } from './change-node.ts';
 
 /** The returned config holds the cluster's keys, so it must never leave the calling action. */
@@ -39,14 +39,14 @@ export async function refuseDuringTry(
   refused = 'nothing else may be sent to it',
 ): Promise<void> {
   const held = await readHeldConfigs(session, options);
-  if (held === undefined || !isTried(held)) return;
+  if (held === undefined || !isInTryMode(held)) return;
   throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
     hint: "It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
   });
 }
 
 /** Applies the config immediately if that needs no reboot, and stages it otherwise. */
-export async function sendConfigGently(node: OpenNode, config: string): Promise<void> {
+export async function applyOrStageConfig(node: OpenNode, config: string): Promise<void> {
   const { session, options } = node;
   await refuseDuringTry(node);
   // The dry run shows whether the change needs a reboot. If the node rejects it, `sendConfig` reports the error.

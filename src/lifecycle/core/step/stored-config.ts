@@ -17,7 +17,7 @@ interface HeldConfig {
  * Throws if the node has a staged config, which sending another config would discard. A config staged for an upgrade's image is exempt, since
  * it is staged again.
  */
-export async function refuseOverStored(node: OpenNode, { running, wanted, talos }: HeldConfig): Promise<void> {
+export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }: HeldConfig): Promise<void> {
   await refuseDuringTry(node);
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return;

@@ -50,7 +50,7 @@ export interface Traits {
   /** The data that the step destroys. Each subject needs a consent. */
   readonly destroys?: Erasure | undefined;
   /** The step downgrades its node, which needs consent. */
-  readonly goesBack?: WayBack | undefined;
+  readonly goesBack?: VersionDowngrade | undefined;
   /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
   /** The digests of the settings that the step sends to the node. */
@@ -90,14 +90,18 @@ export interface Traits {
 /** Decides how long a backup is kept. `resumed`: the run continues an upgrade. */
 export type BackupOccasion = 'routine' | 'resumed' | 'wipe' | 'recovery';
 
-export interface WayBack {
+export interface VersionDowngrade {
   readonly product: 'Talos' | 'Kubernetes';
   readonly from: string;
   readonly to: string;
 }
 
 /** Undefined unless both are versions, and `to` is the older one. */
-export function wayBack(product: WayBack['product'], from: string, to: string): WayBack | undefined {
+export function detectDowngrade(
+  product: VersionDowngrade['product'],
+  from: string,
+  to: string,
+): VersionDowngrade | undefined {
   const [start, end] = [tryParseVersion(from), tryParseVersion(to)];
   return start && end && compareVersions(end, start) < 0 ? { product, from, to } : undefined;
 }

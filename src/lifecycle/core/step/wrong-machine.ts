@@ -2,15 +2,15 @@
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import type { Reached } from '../../../observe/facts/observation.ts';
 
-export type Stranger = Reached & { readonly kind: 'foreign' | 'mistaken' };
+export type WrongMachine = Reached & { readonly kind: 'foreign' | 'mistaken' };
 
-export interface StrangerWords {
+export interface WrongMachineMessage {
   readonly rule: 'foreign-node' | 'identity-mismatch';
   readonly message: string;
   readonly hint: string;
 }
 
-export function strangerWords(node: string, { kind, address, why }: Stranger): StrangerWords {
+export function wrongMachineMessage(node: string, { kind, address, why }: WrongMachine): WrongMachineMessage {
   return kind === 'foreign'
     ? {
         rule: 'foreign-node',
@@ -25,10 +25,10 @@ export function strangerWords(node: string, { kind, address, why }: Stranger): S
 }
 
 /** Fails a step at once if a different machine answers instead of its node. */
-export function metStranger(
+export function failOnWrongMachine(
   node: string,
-  stranger: Stranger,
+  stranger: WrongMachine,
 ): { readonly kind: 'failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint: string } {
-  const { message, hint } = strangerWords(node, stranger);
+  const { message, hint } = wrongMachineMessage(node, stranger);
   return { kind: 'failed', code: 'identity-mismatch', message, hint };
 }

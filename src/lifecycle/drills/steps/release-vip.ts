@@ -11,9 +11,9 @@ import { withReleasedVip } from '../../../observe/machine-config/release-vip.ts'
 import { controlPlanes } from '../../../spec/model.ts';
 import { hasKubeVip } from '../../../spec/vip.ts';
 import { readAll } from '../../../talos-api/resources/kind.ts';
-import { isTried, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../../talos-api/resources/network.ts';
-import { endKubeVip } from '../../config/index.ts';
+import { deleteKubeVipPod } from '../../config/index.ts';
 import { whenRunning } from '../../core/step/admissions.ts';
 import { onNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
 import { TRY_MS, tryConfig } from '../../core/step/send-config.ts';
@@ -65,14 +65,14 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
   if (hasKubeVip(parts.cluster)) {
     const api = parts.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
     try {
-      return await follow(parts, before, () => endKubeVip(api, owner, signal));
+      return await awaitFailover(parts, before, () => deleteKubeVipPod(api, owner, signal));
     } finally {
       api.close();
     }
   }
   const held = await readHeldConfigs(node.session, node.options);
   if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
-  if (isTried(held))
+  if (isInTryMode(held))
     throw new IchorError('refused', `${owner} is trying another config`, {
       hint: 'Wait until that is decided, or run `ichor apply`.',
     });
@@ -92,9 +92,9 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
   try {
     await tryConfig(node, released);
     report(`${owner} gives ${address} up`);
-    return await follow(parts, before);
+    return await awaitFailover(parts, before);
   } finally {
-    await giveBack(parts, node, held.active.text);
+    await restoreConfig(parts, node, held.active.text);
   }
 }
 
@@ -163,7 +163,7 @@ async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSi
 }
 
 /** Waits for the VIP to move. `again` releases it, and is repeated if the owner wins it back. */
-async function follow(
+async function awaitFailover(
   parts: StepContext,
   { address, owner }: Omit<VipHolder, 'others'>,
   again?: () => Promise<void>,
@@ -200,7 +200,11 @@ async function follow(
 }
 
 /** Restores the node's config. Uses its own signal, so that it also works after Ctrl-C. */
-async function giveBack({ clock, report }: StepContext, { name, session }: OpenNode, config: string): Promise<void> {
+async function restoreConfig(
+  { clock, report }: StepContext,
+  { name, session }: OpenNode,
+  config: string,
+): Promise<void> {
   const deadline = withDeadline(clock, RETURN_MS);
   try {
     await session.applyConfiguration({ config, mode: 'no-reboot' }, { signal: deadline.signal });

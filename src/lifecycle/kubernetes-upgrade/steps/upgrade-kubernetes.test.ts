@@ -10,17 +10,17 @@ import {
   type Facts,
 } from '../../../../test/support/step-table.ts';
 import { read, type KubernetesNodeObservation, type ServiceObservation } from '../../../observe/facts/observation.ts';
-import type { KubernetesPart } from '../../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-parts.ts';
 import { upgradeKubernetes } from './upgrade-kubernetes.ts';
 
 const SERVER = 'registry.k8s.io/kube-apiserver';
 const KUBELET = 'ghcr.io/siderolabs/kubelet';
 
-function part(seenPart: KubernetesPart): Facts {
+function part(seenPart: KubernetesComponentState): Facts {
   return { kubernetesParts: read([seenPart], 'test'), notInEffect: read([], 'test') };
 }
 
-function server(wanted: string, running?: string, more: Partial<KubernetesPart> = {}): Facts {
+function server(wanted: string, running?: string, more: Partial<KubernetesComponentState> = {}): Facts {
   return part({
     name: 'kube-apiserver',
     wantedImage: `${SERVER}:${wanted}`,

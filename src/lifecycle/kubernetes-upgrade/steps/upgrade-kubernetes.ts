@@ -6,7 +6,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../../catalog/version.ts';
-import type { KubernetesPart } from '../../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-parts.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import {
   isImageOf,
@@ -21,7 +21,7 @@ import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
-import { wayBack } from '../../core/step/traits.ts';
+import { detectDowngrade } from '../../core/step/traits.ts';
 
 type PartStep = NodeStep<{
   part: ImagePart;
@@ -51,7 +51,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
     needsComponents: [args.part],
     sends: args.places,
     isOfStage: true,
-    goesBack: wayBack('Kubernetes', args.from, args.version),
+    goesBack: detectDowngrade('Kubernetes', args.from, args.version),
   }),
   outcome,
   describe(step) {
@@ -61,7 +61,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
     if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
     if (step.args.isStarting === true) return `wait for ${step.args.part} ${version} on ${node}`;
     if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
-    const verb = wayBack('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
+    const verb = detectDowngrade('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
     return `${verb} ${step.args.part} on ${node} from ${step.args.from} to ${version}`;
   },
   judge,
@@ -92,7 +92,7 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
 /** An image pinned only by digest has no version to compare, so a restarted pod counts as enough. */
 function judgePod(
   observed: NodeObservation,
-  pod: KubernetesPart,
+  pod: KubernetesComponentState,
   { version, before }: { readonly version: string; readonly before: Observation | undefined },
 ): Judgement {
   const { node } = observed;
@@ -174,7 +174,7 @@ function outcome({ args: { part, from, version, image, isStarting, hasApiServer 
   if (part === 'kube-proxy') return NO_OUTCOME;
   if (isStarting === true) return { does: [`wait for ${part}`] };
   if (from === version) return { does: [`restart ${part} with the image ${image}`] };
-  const verb = wayBack('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
+  const verb = detectDowngrade('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
   return {
     change: 'upgrade',
     goal: `${verb} Kubernetes ${from} -> ${version}`,

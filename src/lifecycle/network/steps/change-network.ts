@@ -8,7 +8,7 @@ import { whyNotChanged, whyNotDisrupted } from '../../../observe/facts/holds.ts'
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
-import { nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
@@ -16,18 +16,18 @@ import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges
 import { isOnlyPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, offers, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, offerConsent, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { awaitHealthyPlace, placeArguments, type PlaceArguments } from '../../core/step/node-back.ts';
+import { awaitHealthyNode, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { isRepair, mayRepair } from '../../core/step/repairs.ts';
 import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step } from '../../core/step/step.ts';
-import { refuseOverStored } from '../../core/step/stored-config.ts';
+import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { keepTriedConfig } from '../try-config.ts';
 
-type NetworkStep = NodeStep<ConfigChanges & PlaceArguments & { mends?: true; hasUnknown?: true }>;
+type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true }>;
 
 export const changeNetwork = defineStep<NetworkStep>({
   kind: 'change-network',
@@ -62,12 +62,13 @@ export function planNetworkChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const endpoint = missingEndpoint(cluster, observation);
   let last: string | undefined;
-  for (const node of nodesInTurn(cluster, observation)) {
+  for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
     const isFree = whyNotDisrupted(cluster, observation, node.name) === undefined;
-    const mayTry = (): boolean => !isOnlyPlane(cluster, node) || offers(draft, 'interrupt', node.name, trialLoss(node));
+    const mayTry = (): boolean =>
+      !isOnlyPlane(cluster, node) || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
@@ -86,7 +87,7 @@ function trialLoss({ name }: NodeSpec): string {
   return `${name} tries a new config: if that cuts it off, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
 }
 
-interface Due {
+interface PendingNetworkChange {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   /** Empty if the node is already in try mode. */
@@ -94,14 +95,14 @@ interface Due {
   readonly after: string | undefined;
 }
 
-function planNode(draft: Draft, { node, observed, differences, after }: Due): void {
+function planNode(draft: Draft, { node, observed, differences, after }: PendingNetworkChange): void {
   const isLeftOver = differences.length === 0;
   changeNetwork.add(draft, {
     node: node.name,
     args: {
       changes: differences.map(changeText),
       places: differences.flatMap(({ place }) => place ?? []),
-      ...placeArguments(draft.input.cluster, node, observed),
+      ...recoveryArguments(draft.input.cluster, node, observed),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
       ...(differences.some(({ effect }) => effect?.kind === 'unknown') && { hasUnknown: true }),
     },
@@ -145,10 +146,10 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0)
     return hasChangedConfig(node, before)
-      ? wentBack(name, subjectOf(step))
+      ? revertedFailure(name, subjectOf(step))
       : due(`${name} to take ${left.map(changeText).join(', ')}`);
   if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} is no longer in try mode` };
-  const missing = isRepair(step) ? undefined : awaitHealthyPlace(step, node);
+  const missing = isRepair(step) ? undefined : awaitHealthyNode(step, node);
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
   return done(
@@ -156,7 +157,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   );
 }
 
-export function wentBack(name: string, subject = 'network'): Judgement {
+export function revertedFailure(name: string, subject = 'network'): Judgement {
   return {
     kind: 'failed',
     code: 'failed',
@@ -167,12 +168,12 @@ export function wentBack(name: string, subject = 'network'): Judgement {
 }
 
 /** Admits the step once the node and all control planes are healthy, and no foreign config is in try mode on the node. */
-export function admit(step: NodeStep<PlaceArguments>, observation: Observation): Admission {
+export function admit(step: NodeStep<RecoveryArguments>, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to end the try of another config`);
   if (isRepair(step)) return GO;
-  const missing = awaitHealthyPlace(step, node);
+  const missing = awaitHealthyNode(step, node);
   if (missing?.kind === 'pending') return wait(missing.waitingFor);
   return admitWithVoters(step, observation);
 }
@@ -193,7 +194,7 @@ export async function tryNetwork(
   const wanted = renderedConfig(context, node.name);
   const running = await readRunningConfig(node);
   const talos = await readTalosVersion(node.session, node.options);
-  await refuseOverStored(node, { running, wanted, talos });
+  await refuseIfStaged(node, { running, wanted, talos });
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };

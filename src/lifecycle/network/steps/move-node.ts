@@ -18,15 +18,15 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { hostOfUrl } from '../../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../../talos-api/port.ts';
-import { changeText, isForSending, networkChanges } from '../../config/index.ts';
+import { changeText, isSendable, networkChanges } from '../../config/index.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, offers, planned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, offerConsent, planned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyPlace,
+  awaitHealthyNode,
   cameUpWithoutConfig,
-  placeArguments,
-  type PlaceArguments,
+  recoveryArguments,
+  type RecoveryArguments,
 } from '../../core/step/node-back.ts';
 import { rebootCleared } from '../../core/step/node-power.ts';
 import { TRY_MS } from '../../core/step/send-config.ts';
@@ -35,9 +35,9 @@ import { defineStep, done, due, pending, type Judgement } from '../../core/step/
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { dropPlatformAddress } from '../platform-address.ts';
 import { keepTriedConfig } from '../try-config.ts';
-import { admit, nodeNameOf, tryNetwork, wentBack } from './change-network.ts';
+import { admit, nodeNameOf, tryNetwork, revertedFailure } from './change-network.ts';
 
-type MoveStep = NodeStep<ConfigChanges & PlaceArguments & { from: string; to: string }>;
+type MoveStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string; to: string }>;
 
 const FROM_DHCP = 'an address from DHCP';
 
@@ -82,7 +82,9 @@ export function planMoves(draft: Draft): void {
     const { name } = move.node;
     const loss = `${name} moves from ${move.from} to ${move.to ?? FROM_DHCP}, with a drain and a reboot`;
     const mayBegin =
-      !move.isBegun && whyNotChanged(cluster, observation, name) === undefined && offers(draft, 'move', name, loss);
+      !move.isBegun &&
+      whyNotChanged(cluster, observation, name) === undefined &&
+      offerConsent(draft, 'move', name, loss);
     if (draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
     planMove(draft, move, last);
     last = `move-node/${name}`;
@@ -99,7 +101,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
       to: to ?? '',
       changes: differences.map(changeText),
       places: differences.flatMap(({ place }) => place ?? []),
-      ...placeArguments(draft.input.cluster, node, observed),
+      ...recoveryArguments(draft.input.cluster, node, observed),
     },
     because: isBegun
       ? 'it has its new address, but its pods still use the old one'
@@ -122,7 +124,7 @@ function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] 
   if (config === undefined) return [];
   return config.differences.filter(
     (difference) =>
-      SUBNETS.test(difference.path) && difference.effect?.kind !== 'network' && isForSending(difference, config),
+      SUBNETS.test(difference.path) && difference.effect?.kind !== 'network' && isSendable(difference, config),
   );
 }
 
@@ -142,8 +144,8 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
-  if (left.length > 0) return hasChangedConfig(node, before) ? wentBack(name) : due(`${name} to move to ${to}`);
-  const missing = awaitHealthyPlace(step, node);
+  if (left.length > 0) return hasChangedConfig(node, before) ? revertedFailure(name) : due(`${name} to move to ${to}`);
+  const missing = awaitHealthyNode(step, node);
   if (missing !== undefined) return missing;
   const hasAddress = addressesOf(node)?.includes(to) === true;
   if (trial.value.isTried)

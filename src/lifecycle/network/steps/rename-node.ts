@@ -9,8 +9,8 @@ import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
-import { areOfOneMachine } from '../../../observe/facts/kubernetes-nodes.ts';
-import { nodesInTurn } from '../../../observe/facts/node-turns.ts';
+import { belongToSameMachine } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   nodeIn,
   valueOf,
@@ -25,20 +25,20 @@ import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { admit, changeText, storeForBoot } from '../../config/index.ts';
 import { confirmText } from '../../core/consent/consent.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, offers, type Draft } from '../../core/step/draft.ts';
+import { factDigests, offerConsent, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyPlace,
+  awaitHealthyNode,
   cameUpWithoutConfig,
-  placeArguments,
-  type PlaceArguments,
+  recoveryArguments,
+  type RecoveryArguments,
 } from '../../core/step/node-back.ts';
 import { rebootCleared } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 
-type RenameStep = NodeStep<ConfigChanges & PlaceArguments & { from: string }>;
+type RenameStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string }>;
 
 export const renameNode = defineStep<RenameStep>({
   kind: 'rename-node',
@@ -66,7 +66,7 @@ export const renameNode = defineStep<RenameStep>({
 export function planRenames(draft: Draft): void {
   const { cluster, observation } = draft.input;
   if (whyNotUp(cluster, observation) !== undefined) return;
-  for (const node of nodesInTurn(cluster, observation)) {
+  for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;
     const registered = valueOf(observed.facts.kubernetesNode) ?? undefined;
@@ -76,20 +76,25 @@ export function planRenames(draft: Draft): void {
       from !== node.name &&
       nameChanges(observed).length > 0 &&
       whyNotChanged(cluster, observation, node.name) === undefined &&
-      offers(draft, 'rename', node.name, `${from} is renamed to ${node.name}, with a drain, a reboot and a new Node`);
+      offerConsent(
+        draft,
+        'rename',
+        node.name,
+        `${from} is renamed to ${node.name}, with a drain, a reboot and a new Node`,
+      );
     const changes = mayBegin ? nameChanges(observed) : [];
     if (former !== undefined || mayBegin) planNode(draft, { node, observed, from, changes });
   }
 }
 
-interface Due {
+interface PendingRename {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly from: string;
   readonly changes: readonly ConfigDifference[];
 }
 
-function planNode(draft: Draft, { node, observed, from, changes }: Due): void {
+function planNode(draft: Draft, { node, observed, from, changes }: PendingRename): void {
   const isLeftOver = changes.length === 0;
   renameNode.add(draft, {
     node: node.name,
@@ -97,7 +102,7 @@ function planNode(draft: Draft, { node, observed, from, changes }: Due): void {
       from,
       changes: changes.map(changeText),
       places: changes.flatMap(({ place }) => place ?? []),
-      ...placeArguments(draft.input.cluster, node, observed),
+      ...recoveryArguments(draft.input.cluster, node, observed),
     },
     because: isLeftOver
       ? `it has its new name, and Kubernetes still has the Node ${from}`
@@ -128,7 +133,8 @@ function formerNodeOf(
   const own = nodes.find((node) => node.name === name);
   if (own === undefined || !(own.ready || own.waitsForCni)) return undefined;
   return nodes.find(
-    (other) => !other.ready && areOfOneMachine(own, other) && cluster.nodes.every((node) => node.name !== other.name),
+    (other) =>
+      !other.ready && belongToSameMachine(own, other) && cluster.nodes.every((node) => node.name !== other.name),
   );
 }
 
@@ -143,7 +149,7 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
       : due(`${name} to reboot with its new name`);
   const registered = valueOf(node.facts.kubernetesNode);
   if (registered?.name !== name) return pending(`Kubernetes to know the Node ${name}`);
-  const missing = awaitHealthyPlace(step, node);
+  const missing = awaitHealthyNode(step, node);
   if (missing !== undefined) return missing;
   const from = step.args.from;
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)

@@ -10,7 +10,7 @@ import { isTalosError } from '../../../talos-api/errors.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode, type OpenNode } from '../../core/step/change-node.ts';
 import type { Draft } from '../../core/step/draft.ts';
-import { awaitPlace, BOOT_MENU, cameUpWithoutConfig, placeArguments } from '../../core/step/node-back.ts';
+import { awaitRecovery, BOOT_MENU, cameUpWithoutConfig, recoveryArguments } from '../../core/step/node-back.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type StepKind,
 } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import { assertWayBack, bootingImage } from '../../talos-upgrade/index.ts';
+import { assertRollbackPossible, bootingImage } from '../../talos-upgrade/index.ts';
 
 /** The node's boot id at planning time, and the state that it must recover after the reboot. */
 export type BootArguments = {
@@ -95,7 +95,7 @@ export const rollBack = bootAgain(
   },
   // The installer of the previous image is unknown.
   (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
-  assertWayBack,
+  assertRollbackPossible,
 );
 
 async function rollBackNode({ name, session, options }: OpenNode): Promise<void> {
@@ -127,7 +127,7 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);
   if (bootId === step.args.bootId) return due(`${step.node} to reboot`);
-  const missing = awaitPlace(node, {
+  const missing = awaitRecovery(node, {
     isVoter: step.args.wasVoter,
     isReady: step.args.wasReady,
     mayWaitForCni: step.args.cni === 'none',
@@ -144,14 +144,14 @@ export function admitInSameBoot(step: BootStep, observation: Observation): Admis
 }
 
 /** Captures the node's boot id and the state that it must recover after a reboot. */
-export function bootOf({ input }: Draft, { spec, seen }: Target): BootArguments {
+export function captureBootState({ input }: Draft, { spec, seen }: Target): BootArguments {
   const bootId = valueOf(seen.facts.bootId);
   if (bootId === undefined)
     throw new IchorError('failed', `${seen.node} does not report its boot id, which is needed to detect the reboot`, {
       hint: 'Nothing was changed. Try again when it has finished booting.',
     });
   const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
-  const { cni, cordoned } = placeArguments(input.cluster, spec, seen);
+  const { cni, cordoned } = recoveryArguments(input.cluster, spec, seen);
   return {
     bootId,
     talos: valueOf(seen.facts.talos) ?? 'unknown',

@@ -6,7 +6,7 @@ import { releaseBoot, switchMachine } from '../switch-machine.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering } from '../../../observe/inventory/power.ts';
 import { restart, type RestartArguments } from './power-cycle.ts';
-import { admitCut, cameBack, CUT_PARTS } from './power-off.ts';
+import { admitCut, failIfAnswersAgain, POWER_CUT_READS } from './power-off.ts';
 import { awaitTalos, POWER_DEADLINE_MS, type PowerArguments } from './power-on.ts';
 import { defineStep, done, due, failed, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep } from '../../core/step/step.ts';
@@ -14,7 +14,7 @@ import type { Erasure, NodeStep } from '../../core/step/step.ts';
 type WipeStep = NodeStep<RestartArguments & Erasure & { wipes: number }>;
 
 export const wipeByNetwork = defineStep<WipeStep>({
-  ...CUT_PARTS,
+  ...POWER_CUT_READS,
   kind: 'wipe-by-network',
   deadlineMs: POWER_DEADLINE_MS,
   traits: ({ args }) => ({ destroys: args, drains: false, repairs: true }),
@@ -34,7 +34,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
   const seen = nodeIn(observation, node);
   if (((seen && valueOf(seen.facts.power)?.wipes) ?? 0) > args.wipes)
     return done('the boot server has served the wiping boot');
-  if (accepted === 0) return cameBack(step, observation) ?? due(`${node} to restart`);
+  if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen !== undefined && isAnswering(seen))
     return failed(
       `${node} answers again, and did not boot from the network`,

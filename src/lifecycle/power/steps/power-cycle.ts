@@ -10,8 +10,16 @@ import { askPerson, releaseBoot, switchMachine, type Switch } from '../switch-ma
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering, whyContradicted } from '../../../observe/inventory/power.ts';
 import type { BootArguments } from './boot-again.ts';
-import { awaitPlace, cameUpWithoutConfig } from '../../core/step/node-back.ts';
-import { admitCut, cameBack, CUT_PARTS, cutTraits, miswired, whyNotCleared, type CutArguments } from './power-off.ts';
+import { awaitRecovery, cameUpWithoutConfig } from '../../core/step/node-back.ts';
+import {
+  admitCut,
+  failIfAnswersAgain,
+  POWER_CUT_READS,
+  cutTraits,
+  miswired,
+  whyNotCleared,
+  type CutArguments,
+} from './power-off.ts';
 import { awaitTalos, POWER_DEADLINE_MS } from './power-on.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
@@ -21,7 +29,7 @@ export type RestartArguments = CutArguments & { from?: BootSource; url?: string 
 type CycleStep = NodeStep<RestartArguments & Partial<BootArguments> & { mark?: string; isOff: boolean }>;
 
 export const powerCycleStep = defineStep<CycleStep>({
-  ...CUT_PARTS,
+  ...POWER_CUT_READS,
   kind: 'power-cycle',
   deadlineMs: POWER_DEADLINE_MS,
   traits: cutTraits,
@@ -84,7 +92,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
     accepted === 0 &&
     (before === undefined || seen === undefined || bootMarkOf(seen) === args.mark || !isAnswering(seen))
   )
-    return cameBack(step, observation) ?? due(`${node} to restart`);
+    return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen === undefined || !isAnswering(seen))
     return args.from === 'bios' ? done('it starts into the setup of its firmware') : awaitTalos(step, seen);
   const mark = bootMarkOf(seen);
@@ -100,7 +108,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   const { wasVoter = false, wasReady = false, cni, cordoned = false } = args;
   const place = { isVoter: wasVoter, isReady: wasReady, mayWaitForCni: cni === 'none', isCordoned: cordoned };
   // An unhealthy node only has to return to its previous state.
-  const missing = wasVoter || wasReady ? awaitPlace(seen, place) : undefined;
+  const missing = wasVoter || wasReady ? awaitRecovery(seen, place) : undefined;
   return missing === undefined
     ? done('Talos answers after the restart')
     : { ...missing, ...(missing.kind === 'pending' && { patienceMs: args.bootMs }) };

@@ -21,7 +21,7 @@ export type CutArguments = PowerArguments & {
   repairs: boolean;
 };
 
-export const CUT_PARTS = {
+export const POWER_CUT_READS = {
   scope: 'node-and-control-planes',
   reads: ['identity', 'stage', 'bootId', 'etcd', 'kubernetesNode', 'power'],
   readsKubernetes: true,
@@ -32,7 +32,7 @@ export function cutTraits({ args }: NodeStep<CutArguments>): Traits {
 }
 
 export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean }>>({
-  ...CUT_PARTS,
+  ...POWER_CUT_READS,
   kind: 'power-off',
   deadlineMs: 45 * 60_000,
   traits: (step) => ({ ...cutTraits(step), outage: 'stop' }),
@@ -69,14 +69,17 @@ function judgeOff(
   if (wrong !== undefined) return miswired(step.node, wrong.message, accepted);
   const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
   if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
-  if (accepted === 0) return cameBack(step, observation) ?? due(`${step.node} to be powered off`);
+  if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${step.node} to be powered off`);
   const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);
   // Drop `isDue`, so that a power command that the device confirmed is not repeated.
   return silence.kind === 'pending' ? { kind: 'pending', waitingFor: silence.waitingFor } : silence;
 }
 
 /** Fails the step if a silent node answers again, because its plan includes no drain. */
-export function cameBack({ node, args }: NodeStep<CutArguments>, observation: Observation): Judgement | undefined {
+export function failIfAnswersAgain(
+  { node, args }: NodeStep<CutArguments>,
+  observation: Observation,
+): Judgement | undefined {
   const seen = nodeIn(observation, node);
   if (args.was !== 'silent' || seen === undefined || !isAnswering(seen)) return undefined;
   return failed(

@@ -4,7 +4,7 @@
  */
 import { map, text } from '../../../kubernetes/objects.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { isOfBoot } from '../../../observe/facts/kubernetes.ts';
+import { hasReportedInBoot } from '../../../observe/facts/kubernetes.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { nodeReady, type JoinArguments } from '../../bring-up/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
@@ -86,7 +86,7 @@ export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
     if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
     const facts = nodeIn(observation, step.node)?.facts;
     const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
-    const isCurrent = registered != null && bootId !== undefined && isOfBoot(registered, bootId);
+    const isCurrent = registered != null && bootId !== undefined && hasReportedInBoot(registered, bootId);
     return judgement.kind !== 'done' || isCurrent ? judgement : pending(`the kubelet of ${step.node} to report`);
   },
 });

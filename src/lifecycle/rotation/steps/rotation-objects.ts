@@ -1,6 +1,6 @@
 /** The rotation steps that act inside Kubernetes: on bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
 import { monotonic, sleep } from '../../../base/system.ts';
-import { unless } from '../../../kubernetes/errors.ts';
+import { catchCodes } from '../../../kubernetes/errors.ts';
 import { texts } from '../../../kubernetes/objects.ts';
 import type { ObjectAddress } from '../../../kubernetes/port.ts';
 import { podsNotRestarted, restartTier, TIERS } from '../../../kubernetes/restart-workloads.ts';
@@ -83,7 +83,7 @@ export const rewriteSecrets = defineTask({
         namespace: metadata.namespace ?? 'default',
         name: metadata.name,
       };
-      await unless(['not-found'], objects.merge(place, {}, { signal }), undefined);
+      await catchCodes(['not-found'], objects.merge(place, {}, { signal }), undefined);
     }
     const left = await secretsUnderOtherKeys(context);
     if (left > 0) return `${left} Secrets to be stored with the new key`;
@@ -179,7 +179,7 @@ export const dropExtensionTrust = defineTask({
     });
     if (changed.length === 0) return undefined;
     const part = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
-    await unless(['world-moved'], objects.merge(EXTENSION_TRUST, part, { signal }), undefined);
+    await catchCodes(['world-moved'], objects.merge(EXTENSION_TRUST, part, { signal }), undefined);
     return 'the ConfigMap extension-apiserver-authentication to lose the old CA';
   },
 });

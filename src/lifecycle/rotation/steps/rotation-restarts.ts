@@ -4,7 +4,7 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import { admit } from '../../config/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode } from '../../core/step/change-node.ts';
-import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import { awaitHealthyNode, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootNode, sendPower } from '../../core/step/node-power.ts';
 import { takesChanges } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
@@ -15,7 +15,7 @@ import { kubeletStart, notReached } from './send-secrets.ts';
 const REBOOT_MS = 45 * 60_000;
 
 /** Reboots a node to apply the trustd token, as Talos 1.13 and earlier require. */
-export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
+export const rebootForToken = defineStep<NodeStep<RecoveryArguments>>({
   kind: 'reboot-for-token',
   scope: 'node-and-control-planes',
   reads: ['stage', 'rotation', 'bootId', 'etcd', 'kubernetesNode'],
@@ -26,7 +26,7 @@ export const rebootForToken = defineStep<NodeStep<PlaceArguments>>({
   describe: ({ node }) => `reboot ${node} with the new trustd token`,
   outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),
   judge: (step, observation, before) =>
-    judgeBoot({ name: step.node, id: 'trustd-token', observation, before }, (node) => awaitHealthyPlace(step, node)),
+    judgeBoot({ name: step.node, id: 'trustd-token', observation, before }, (node) => awaitHealthyNode(step, node)),
   action: { settleMs: 30_000, admit, run: rebootNode },
 });
 

@@ -39,7 +39,7 @@ export const sendSecrets = defineStep<SendStep>({
 });
 
 /** How long Talos' controllers may take to restart the services that use a secret. */
-const FOLLOW_MS = 3_000;
+const CONTROLLER_DELAY_MS = 3_000;
 /** How long to wait for a kubelet restart. Talos does not report changes to the kubelet's secrets, but restarts it within this time if needed. */
 const KUBELET_MS = 30_000;
 
@@ -58,7 +58,7 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
-  if (sinceMs < (isKubeletOld ? KUBELET_MS : FOLLOW_MS)) return pending(`${name} to act on its new config`);
+  if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to act on its new config`);
   return judgeRestarts(node, { parts: args.restarts, before, evidence: 'it runs the new config' });
 }
 

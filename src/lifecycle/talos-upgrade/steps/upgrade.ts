@@ -22,20 +22,20 @@ import { nodeImageDrift, withPlannedChanges, type NodeImageDrift } from '../../c
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
-import { awaitHealthyPlace, BOOT_MENU, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import { awaitHealthyNode, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
-import { readRunningConfig, sendConfig, sendConfigGently } from '../../core/step/send-config.ts';
+import { readRunningConfig, sendConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
-import { wayBack } from '../../core/step/traits.ts';
+import { detectDowngrade } from '../../core/step/traits.ts';
 import { bootingImage } from '../record-installer.ts';
 import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
-    PlaceArguments & {
+    RecoveryArguments & {
       installer: string;
       talos: string;
       schematic: string;
@@ -91,7 +91,7 @@ export const upgrade = defineStep<UpgradeStep>({
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,
     needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
-    goesBack: wayBack('Talos', args.fromTalos, args.talos),
+    goesBack: detectDowngrade('Talos', args.fromTalos, args.talos),
   }),
   outcome,
   describe,
@@ -106,7 +106,7 @@ export const upgrade = defineStep<UpgradeStep>({
 });
 
 function outcome({ args, reason }: UpgradeStep): Outcome {
-  const verb = wayBack('Talos', args.fromTalos, args.talos) === undefined ? 'upgrade' : 'downgrade';
+  const verb = detectDowngrade('Talos', args.fromTalos, args.talos) === undefined ? 'upgrade' : 'downgrade';
   const isSame = args.fromTalos === args.talos;
   const image = [
     ...args.addedExtensions.map((name) => `add extension ${name}`),
@@ -142,7 +142,7 @@ function describe(step: UpgradeStep): string {
   const what = from === to ? `to another image of ${to}` : `from ${from} to ${to}`;
   const needs = [...step.args.needs, ...(step.args.afterBoot ?? []), ...(step.args.changes ?? [])];
   const along = needs.length === 0 ? '' : `, with ${needs.join(', ')}`;
-  const verb = wayBack('Talos', from, to) === undefined ? 'upgrade' : 'downgrade';
+  const verb = detectDowngrade('Talos', from, to) === undefined ? 'upgrade' : 'downgrade';
   return `${verb} ${step.node} ${what}${changes.length === 0 ? '' : ` (${changes.join(' ')})`}${along}`;
 }
 
@@ -166,7 +166,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
       return pending(`${step.node} to report what it runs (${image.why})`);
     case 'differs':
       return stage.stage === 'running' && hasRebooted(node, before)
-        ? cameBackAsItWas(step, node, image.drift.text)
+        ? oldImageFailure(step, node, image.drift.text)
         : due(`${step.node} to run ${step.args.talos} (now: ${runsText(node)})`);
     case 'same':
       return waitsForDocuments(step, node) ? due(`${step.node} to finish booting`) : judgeReturn(step, node);
@@ -180,7 +180,7 @@ function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
 
 /** Checks that a node which runs the desired image has recovered. */
 function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
-  const missing = awaitHealthyPlace(step, node);
+  const missing = awaitHealthyNode(step, node);
   if (missing !== undefined) return missing;
   const isReady = valueOf(node.facts.kubernetesNode)?.ready === true;
   const mayFallBack = valueOf(node.facts.mayFallBack) === true;
@@ -191,7 +191,7 @@ function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
   return done(`runs ${runsText(node)}, ${isReady ? 'Node Ready' : rest}`);
 }
 
-function cameBackAsItWas(step: UpgradeStep, node: NodeObservation, text: readonly string[]): Judgement {
+function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonly string[]): Judgement {
   const why = valueOf(node.facts.bootFailure);
   if (why !== undefined)
     return {
@@ -302,7 +302,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
 async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
   const running = await readRunningConfig(node);
   const config = withImageNeeds(running, renderedConfig(context, node.name), step.args.talos);
-  if (config !== running) await sendConfigGently(node, config);
+  if (config !== running) await applyOrStageConfig(node, config);
 }
 
 /**

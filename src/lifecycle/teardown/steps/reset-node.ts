@@ -172,7 +172,8 @@ function whyNotWiped(step: ResetStep, observation: Observation, accepted: number
 
 function judgeEnd(step: ResetStep, observation: Observation, before?: Observation): Judgement {
   const end = step.args.end;
-  if (end === 'back') return step.args.endsEtcd === true ? judgeAlone(step, observation) : judgeBoot(step, observation);
+  if (end === 'back')
+    return step.args.endsEtcd === true ? judgeOnlyMember(step, observation) : judgeBoot(step, observation);
   if (end === 'off') return judgeOff(step, observation, before);
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
@@ -209,7 +210,7 @@ function staysSilent(step: ResetStep, observation: Observation): boolean {
 }
 
 /** Judges the reset of the only etcd member, which has no cluster to rejoin and waits for a bootstrap. */
-function judgeAlone(step: ResetStep, observation: Observation): Judgement {
+function judgeOnlyMember(step: ResetStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return judgeBoot(step, observation);
   const id = valueOf(node.facts.bootId);

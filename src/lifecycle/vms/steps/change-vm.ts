@@ -9,7 +9,7 @@ import { machinesOf, openNode, specOf } from '../../core/step/change-node.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { restartWithChanges } from '../virtual-machine.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { awaitHealthyPlace, cameUpWithoutConfig, type PlaceArguments } from '../../core/step/node-back.ts';
+import { awaitHealthyNode, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import {
   defineStep,
   done,
@@ -26,7 +26,7 @@ import { judgeVm, type VmArguments } from './vm-teardown.ts';
 /** `keys` holds the setting names from the file, and `changes` their descriptions. */
 type ChangeStep<More = unknown> = NodeStep<VmArguments & { keys: Texts; changes: Texts } & More>;
 /** `isServing` means that the node is configured and must be healthy again afterwards. */
-type DisruptiveStep = ChangeStep<PlaceArguments & { isServing: boolean }>;
+type DisruptiveStep = ChangeStep<RecoveryArguments & { isServing: boolean }>;
 
 export const adoptVm = defineStep<NodeStep<VmArguments>>({
   kind: 'adopt-vm',
@@ -55,7 +55,7 @@ export const changeVm = defineStep<ChangeStep>({
   outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
-      const left = leftOf(step, machine);
+      const left = remainingDifferences(step, machine);
       if (left.some(({ change }) => change === 'live')) return dueOnce(step, accepted);
       return left.length === 0 ? inEffect(step) : { kind: 'replan', why: 'Proxmox could not hot-plug the change' };
     }),
@@ -78,7 +78,7 @@ export const changeVmNetwork = defineStep<DisruptiveStep>({
   outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
-      const left = leftOf(step, machine);
+      const left = remainingDifferences(step, machine);
       if (left.length === 0) return judgeBack(step, observation);
       if (left.some(({ change }) => change === 'network')) return dueOnce(step, accepted);
       return { kind: 'replan', why: 'Proxmox could not hot-plug the change' };
@@ -103,7 +103,7 @@ export const resizeVm = defineStep<DisruptiveStep>({
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
       if (!machine.isRunning) return due(`VM ${machine.vmid} to start with its new hardware`);
-      if (leftOf(step, machine).length === 0) return judgeBack(step, observation);
+      if (remainingDifferences(step, machine).length === 0) return judgeBack(step, observation);
       const seen = nodeIn(observation, step.node);
       const isUp = seen?.reached.kind === 'secure' && valueOf(seen.facts.stage)?.stage === 'running';
       // The answer to a shutdown may have been lost.
@@ -116,7 +116,7 @@ function settingsOf(changes: Texts): Texts {
   return changes.map((change) => `VM ${change}`);
 }
 
-function leftOf({ args }: ChangeStep, { differences }: FoundMachine): FoundMachine['differences'] {
+function remainingDifferences({ args }: ChangeStep, { differences }: FoundMachine): FoundMachine['differences'] {
   return differences.filter(({ key }) => args.keys.includes(key));
 }
 
@@ -139,7 +139,7 @@ function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
     return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'Its console in Proxmox shows the progress.');
-  return (step.args.isServing ? awaitHealthyPlace(step, node) : undefined) ?? inEffect(step);
+  return (step.args.isServing ? awaitHealthyNode(step, node) : undefined) ?? inEffect(step);
 }
 
 /** An unreachable node is admitted at once: it is already down, and this step may repair it. */

@@ -23,7 +23,7 @@ import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import { readVolumes } from '../../../observe/facts/volumes.ts';
 import { readyWait } from '../../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { awaitPlace, cameUpWithoutConfig } from '../../core/step/node-back.ts';
+import { awaitRecovery, cameUpWithoutConfig } from '../../core/step/node-back.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
@@ -143,13 +143,13 @@ function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?:
   if (judgement.kind !== 'done') return judgement;
   // Accept a cordon, since the plan did not record whether the node had one.
   const place = { isVoter: step.args.role === 'controlplane', isReady: true, mayWaitForCni: true, isCordoned: true };
-  return awaitPlace(node, place) ?? judgement;
+  return awaitRecovery(node, place) ?? judgement;
 }
 
 /** A reset is never sent twice. Talos reboots a node unchanged when a reset fails. */
 function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waitingFor: string): Judgement {
   const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
-  if (volume?.phase !== 'ready' || !mustGo(volume, step)) return pending(waitingFor);
+  if (volume?.phase !== 'ready' || !mustBeErased(volume, step)) return pending(waitingFor);
   const message = `${node} has rebooted and still has ${volume.id} as before: it was not wiped`;
   return { kind: 'failed', code: 'failed', message, hint: 'A step of the reset failed. The console says which.' };
 }
@@ -176,7 +176,7 @@ function admitRelayout(step: RemakeStep, observation: Observation): Admission {
 async function remake(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const id = step.args.volume;
   const volume = await findVolume(node, id);
-  if (volume === undefined || !mustGo(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
+  if (volume === undefined || !mustBeErased(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined)
@@ -206,7 +206,7 @@ async function whyStorageNeedsIt(context: StepContext): Promise<string | undefin
 async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const id = step.args.volume;
   const volume = await findVolume(node, id);
-  if (volume === undefined || !mustGo(volume, step))
+  if (volume === undefined || !mustBeErased(volume, step))
     return { kind: 'retry', why: `${id} on ${node.name} to be observed again` };
   await sendVolumeDocuments(node, context, documentsOf(step));
   const clearing = await context.clearNode();
@@ -218,7 +218,7 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
 
 /** How long to wait for the unmount, since recently removed pods may still be terminating. */
 const RELEASE_MS = 60_000;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 /** Drops the volume's partition. Returns undefined on success, or else the obstacle. */
 async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<string | undefined> {
@@ -228,7 +228,7 @@ async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<st
     if (volume === undefined) return undefined;
     const obstacle = volume.phase === 'undeclared' ? await dropPartition(node, volume) : `it stays ${volume.phase}`;
     if (obstacle === undefined || monotonic(clock) >= until) return obstacle;
-    await sleep(clock, LOOK_MS, node.options.signal);
+    await sleep(clock, POLL_MS, node.options.signal);
   }
 }
 
@@ -237,7 +237,7 @@ async function findVolume({ session, options }: OpenNode, wanted: string): Promi
 }
 
 /** True if the step names this partition, or the volume differs from its declaration. */
-function mustGo(volume: ObservedVolume, step: RemakeStep): boolean {
+function mustBeErased(volume: ObservedVolume, step: RemakeStep): boolean {
   if (volume.partition !== undefined && volume.partition === step.args.partition) return true;
   if (volume.sizeBytes === undefined || volume.disk === undefined) return false;
   return whyNotAsDeclared(volume, wantedIn(step)) !== undefined;

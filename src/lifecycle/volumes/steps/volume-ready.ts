@@ -40,11 +40,13 @@ export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: reado
     case 'failed':
       if (isLocked(volume))
         return pending(`${volume.id} on ${step.node} to be unlocked (${volume.error})`, LOCKED_VOLUME.remedy);
-      return volume.error !== undefined && isForGood(volume.error)
+      return volume.error !== undefined && isPermanentVolumeError(volume.error)
         ? failed(`${volume.id} on ${step.node}: ${volume.error}`, remedyOf(volume.error))
         : pending(`${volume.id} on ${step.node} (${volume.error ?? 'failed'})`, remedyOf(volume.error ?? ''));
     case 'waiting': {
-      const ahead = all.find(({ phase, error }) => phase === 'failed' && error !== undefined && isForGood(error));
+      const ahead = all.find(
+        ({ phase, error }) => phase === 'failed' && error !== undefined && isPermanentVolumeError(error),
+      );
       if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be made`);
       return failed(
         `${volume.id} on ${step.node} waits behind ${ahead.id}, which failed: ${ahead.error}`,
@@ -74,7 +76,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
 }
 
 /** Matches Talos' permanent volume errors, which its retries cannot fix with the same disks and config. */
-function isForGood(error: string): boolean {
+function isPermanentVolumeError(error: string): boolean {
   return /no disks matched|multiple disks matched|not enough space|type mismatch|no encryption config/.test(error);
 }
 

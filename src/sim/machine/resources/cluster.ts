@@ -245,7 +245,7 @@ function kubeletSpecs(view: RunningView): readonly ResourceDraft[] {
     },
   };
   const proto = kubeletProto(images.kubelet, args);
-  return since(view, 'kubelet', 'k8s.KubeletSpecController', spec).map((draft) => ({ ...draft, proto }));
+  return timestampedDraft(view, 'kubelet', 'k8s.KubeletSpecController', spec).map((draft) => ({ ...draft, proto }));
 }
 
 /** Talos writes the settings through the typed KubeletConfiguration, whose plain fields are left out when they are zero. */
@@ -258,11 +258,11 @@ function withoutZeroValues(settings: Readonly<Record<string, unknown>>): Readonl
 function staticPodDraft(view: RunningView, id: Component, facts: ConfigFacts): readonly ResourceDraft[] {
   const pod = staticPod(id, facts);
   const proto = staticPodProto(pod);
-  return since(view, id, 'k8s.ControlPlaneStaticPodController', pod).map((draft) => ({ ...draft, proto }));
+  return timestampedDraft(view, id, 'k8s.ControlPlaneStaticPodController', pod).map((draft) => ({ ...draft, proto }));
 }
 
 /** A component's input resource, stamped with the time of its last change. */
-function since({ run }: RunningView, id: string, owner: string, spec: unknown): readonly ResourceDraft[] {
+function timestampedDraft({ run }: RunningView, id: string, owner: string, spec: unknown): readonly ResourceDraft[] {
   return [{ id, owner, spec, updatedMs: run.following[id]?.wantedAt }];
 }
 

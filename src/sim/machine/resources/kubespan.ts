@@ -1,5 +1,5 @@
 /** KubeSpan's peers. No traffic goes through the simulated mesh. */
-import { passes } from '../../../spec/ip.ts';
+import { passesSubnetFilter } from '../../../spec/ip.ts';
 import { at, flagAt, textsAt } from '../tree.ts';
 import { knownViews, ownIps } from './cluster.ts';
 import type { Projection, RunningView } from './resource.ts';
@@ -33,7 +33,7 @@ function settingsOf({ run }: Pick<RunningView, 'run'>): unknown {
 
 function endpointOf(view: RunningView): string {
   const filters = textsAt(settingsOf(view), 'filters', 'endpoints');
-  const ip = ownIps(view).find((one) => filters.length === 0 || passes(one, filters));
+  const ip = ownIps(view).find((one) => filters.length === 0 || passesSubnetFilter(one, filters));
   if (ip === undefined) return '';
   return ip.includes(':') ? `[${ip}]:51820` : `${ip}:51820`;
 }

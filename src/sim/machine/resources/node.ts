@@ -11,7 +11,7 @@ import {
   nameIsInVersionResource,
 } from '../../versions.ts';
 import type { Machine, Revision, Run } from '../state.ts';
-import { isDriven, loadedModules } from '../devices.ts';
+import { hasDriver, loadedModules } from '../devices.ts';
 import { serviceProto } from './kubernetes-protos.ts';
 import { machineStatusProto } from './health-protos.ts';
 import { protoField } from './proto-field.ts';
@@ -198,7 +198,7 @@ function pciDevices(view: RunningView): readonly ResourceDraft[] {
       subclass_id: `0x${device.classId.slice(2)}`,
       vendor_id: `0x${device.vendorId}`,
       product_id: `0x${device.productId}`,
-      ...(isDriven(view, device) ? { driver: device.driver } : {}),
+      ...(hasDriver(view, device) ? { driver: device.driver } : {}),
     },
   }));
 }

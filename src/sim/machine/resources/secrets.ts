@@ -6,7 +6,7 @@ function pair(view: RunningView, lifetimeMs: number, renewMs?: number): { readon
   return { crt: Buffer.from(datedCertificate(view, lifetimeMs, renewMs)).toString('base64'), key: '' };
 }
 
-function isPlane({ run }: RunningView): boolean {
+function isControlPlane({ run }: RunningView): boolean {
   return run.config?.facts.isComplete === true && run.config.facts.role === 'controlplane';
 }
 
@@ -16,23 +16,23 @@ export const SECRET_PROJECTIONS: Readonly<Record<string, Projection>> = {
       ? one('api', 'secrets.APIController', { server: pair(view, DAY_MS, DAY_MS / 2) })
       : [],
   'TrustdCertificates.secrets.talos.dev': (view) =>
-    isPlane(view) ? one('trustd', 'secrets.TrustdController', { server: pair(view, DAY_MS, DAY_MS / 2) }) : [],
+    isControlPlane(view) ? one('trustd', 'secrets.TrustdController', { server: pair(view, DAY_MS, DAY_MS / 2) }) : [],
   'EtcdSecrets.secrets.talos.dev'(view) {
     const made = pair(view, 10 * YEAR_MS);
-    return isPlane(view)
+    return isControlPlane(view)
       ? one('etcd', 'secrets.EtcdController', { etcd: made, etcdPeer: made, etcdAdmin: made, etcdAPIServer: made })
       : [];
   },
   'KubernetesDynamicCerts.secrets.talos.dev'(view) {
     const made = pair(view, YEAR_MS, YEAR_MS / 2);
     const spec = { apiServer: made, apiServerKubeletClient: made, frontProxy: made };
-    return isPlane(view) ? one('k8s-dynamic-certs', 'secrets.KubernetesDynamicCertsController', spec) : [];
+    return isControlPlane(view) ? one('k8s-dynamic-certs', 'secrets.KubernetesDynamicCertsController', spec) : [];
   },
   'KubernetesSecrets.secrets.talos.dev'(view) {
     const kubeconfig = JSON.stringify({
       users: [{ user: { 'client-certificate-data': pair(view, YEAR_MS, YEAR_MS / 2).crt } }],
     });
     const spec = { schedulerKubeconfig: kubeconfig, controllerManagerKubeconfig: kubeconfig };
-    return isPlane(view) ? one('k8s-certs', 'secrets.KubernetesController', spec) : [];
+    return isControlPlane(view) ? one('k8s-certs', 'secrets.KubernetesController', spec) : [];
   },
 };

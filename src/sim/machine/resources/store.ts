@@ -39,7 +39,7 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
 };
 
 /** Types that depend on other machines or on the time. All others depend only on their machine, its cluster and the known images. */
-const UNSTEADY: ReadonlySet<string> = new Set([
+const UNCACHEABLE_TYPES: ReadonlySet<string> = new Set([
   ...Object.keys(SECRET_PROJECTIONS),
   ...Object.keys(KUBESPAN_PROJECTIONS),
   'Members.cluster.talos.dev',
@@ -51,7 +51,7 @@ const UNSTEADY: ReadonlySet<string> = new Set([
 
 /** Whether the type's content can change while its machine and the state of their cluster stay the same. */
 export function dependsOnOthers(type: string): boolean {
-  return UNSTEADY.has(type);
+  return UNCACHEABLE_TYPES.has(type);
 }
 
 /** One per boot of a machine. */
@@ -59,7 +59,7 @@ export class ResourceStore {
   readonly namespaces: ReadonlySet<string>;
   readonly #types: ReadonlyMap<string, ResourceType>;
   readonly #known = new Map<string, Map<string, StoredResource>>();
-  readonly #steady = new Map<string, Steady>();
+  readonly #steady = new Map<string, CachedList>();
 
   constructor(view: RunningView) {
     this.#types = resourceTypes(view.run.version);
@@ -77,9 +77,9 @@ export class ResourceStore {
     const projection = PROJECTIONS[type];
     if (definition === undefined || projection === undefined || definition.namespace !== namespace) return [];
     const last = this.#steady.get(type);
-    if (last !== undefined && isSteady(last.view, view)) return last.resources;
+    if (last !== undefined && isSameState(last.view, view)) return last.resources;
     const resources = this.#read(view, definition, projection);
-    if (!UNSTEADY.has(type)) this.#steady.set(type, { view, resources });
+    if (!UNCACHEABLE_TYPES.has(type)) this.#steady.set(type, { view, resources });
     return resources;
   }
 
@@ -101,17 +101,17 @@ export class ResourceStore {
 }
 
 /** A cached resource list, and the state that it was computed from. */
-interface Steady {
+interface CachedList {
   readonly view: RunningView;
   readonly resources: readonly StoredResource[];
 }
 
 /** State is immutable, so comparing by identity is enough. */
-function isSteady(one: RunningView, other: RunningView): boolean {
+function isSameState(one: RunningView, other: RunningView): boolean {
   return one.machine === other.machine && one.cluster === other.cluster && one.world.images === other.world.images;
 }
 
-interface Before {
+interface PreviousVersion {
   readonly known: StoredResource | undefined;
   readonly fingerprint: string;
 }
@@ -120,7 +120,7 @@ function store(
   view: RunningView,
   definition: ResourceType,
   draft: ResourceDraft,
-  { known, fingerprint }: Before,
+  { known, fingerprint }: PreviousVersion,
 ): StoredResource {
   return {
     namespace: definition.namespace,

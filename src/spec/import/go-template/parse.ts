@@ -82,7 +82,7 @@ function piecesOf(template: string): readonly Piece[] {
   return [...pieces, textTo(template.length)];
 }
 
-const DEEPEST = 100;
+const MAX_NESTING = 100;
 
 /** Parses up to the next `else` or `end`, and also returns that action. */
 function partsFrom(
@@ -97,7 +97,7 @@ function partsFrom(
     }
     const [word = ''] = /^\w+/.exec(piece.text) ?? [];
     if (word === 'else' || word === 'end') return { parts, end: piece };
-    if (depth > DEEPEST) throw new TemplateError(piece, 'it is nested too deep');
+    if (depth > MAX_NESTING) throw new TemplateError(piece, 'it is nested too deep');
     parts.push(partOf(piece, word, pieces, depth));
   }
   return { parts };
@@ -143,7 +143,7 @@ function commandsFrom(tokens: string[], action: Action, depth: number): Pipeline
 }
 
 function bracketFrom(tokens: string[], action: Action, depth: number): Operand {
-  if (depth > DEEPEST) throw new TemplateError(action, 'it is nested too deep');
+  if (depth > MAX_NESTING) throw new TemplateError(action, 'it is nested too deep');
   const commands = commandsFrom(tokens, action, depth);
   const closing = tokens.shift();
   if (closing === undefined) throw new TemplateError(action, 'a bracket is not closed');

@@ -102,7 +102,7 @@ function selectorExpression(selector: PlainMap): string {
 }
 
 /** Maps v1alpha1 bond keys to the keys of talhelper's BondConfig. */
-const BOND_WORDS: Readonly<Record<string, string>> = {
+const BOND_KEY_MAP: Readonly<Record<string, string>> = {
   mode: 'bondMode',
   xmitHashPolicy: 'xmitHashPolicy',
   lacpRate: 'lacpRate',
@@ -133,7 +133,7 @@ const BOND_WORDS: Readonly<Record<string, string>> = {
 export function bondBody(name: string, bond: PlainMap): PlainMap {
   const members = recordList(bond['deviceSelectors']).map((_, index) => `${name}-m${index}`);
   const links = [...textList(bond['interfaces']), ...members];
-  const rest = Object.entries(BOND_WORDS).flatMap(([word, field]) => {
+  const rest = Object.entries(BOND_KEY_MAP).flatMap(([word, field]) => {
     const value = bond[word];
     return value === undefined || value === null || value === 0 || value === '' ? [] : [[field, value] as const];
   });

@@ -4,7 +4,7 @@
  */
 import { schematicId } from '../../../talos/schematic/schematic.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
-import type { ImageWords, MachineImage } from '../machine-image.ts';
+import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import { asText, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { holdsSecret } from '../secret-texts.ts';
@@ -12,7 +12,7 @@ import { without } from './devices.ts';
 import { factoryOf, machineSpecOf, schematicOf } from './installer.ts';
 import type { Project, ProjectNode } from './project.ts';
 
-export interface ImageWord {
+export interface RequestedImage {
   readonly talos: string;
   readonly platform: string;
   /** The `image:` of a cluster file. */
@@ -20,15 +20,15 @@ export interface ImageWord {
 }
 
 /** Returns the installer for the requested image, or undefined if that image cannot be planned. */
-export type InstallerOf = (wants: ImageWord) => string | undefined;
+export type InstallerOf = (wants: RequestedImage) => string | undefined;
 
-export type ImageDraft = ImageWords;
+export type ImageDraft = ImportedImageKeys;
 
 interface WantedInstaller {
   /** The installer in the final config, set by talhelper or by a patch. */
   readonly installer: string;
   readonly installerOf: InstallerOf;
-  readonly imageOf: (machine: MachineImage) => ImageWords;
+  readonly imageOf: (machine: MachineImage) => ImportedImageKeys;
 }
 
 export function imageDraft(

@@ -15,13 +15,19 @@ import { adviceOn } from '../advice.ts';
 import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
-import { endpointWord } from '../endpoint-word.ts';
+import { importedEndpoint } from '../endpoint-word.ts';
 import { factored } from '../factored.ts';
-import type { ImageWords, MachineImage } from '../machine-image.ts';
+import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';
 import { asText, plainDocuments, recordList, textList, type PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
-import { revealedNotes, standsIn, variableNotes, withReferences, type SecretVariable } from '../secret-variables.ts';
+import {
+  revealedNotes,
+  containsVariableValue,
+  variableNotes,
+  withReferences,
+  type SecretVariable,
+} from '../secret-variables.ts';
 import { sharedSubnet, withoutPrefix } from '../subnet.ts';
 import { specText } from '../write-spec.ts';
 import { document, without } from './devices.ts';
@@ -44,7 +50,7 @@ export interface ImportTools {
   /** Computes the installer for a requested image. */
   readonly installerOf: InstallerOf;
   /** The keys for an installer that is not talhelper's own. */
-  readonly imageOf: (machine: MachineImage) => ImageWords;
+  readonly imageOf: (machine: MachineImage) => ImportedImageKeys;
   /** Converts a path in talconfig.yaml to the path to write in the cluster file. */
   readonly relocated: (path: string) => string;
 }
@@ -184,7 +190,7 @@ function leadingPatches(project: Project, bundle: SecretsBundle): readonly Patch
   return commutes(some) ? some : [];
 }
 
-interface Drafting {
+interface DraftContext {
   readonly project: Project;
   readonly tools: ImportTools;
   readonly vip: string | undefined;
@@ -194,7 +200,7 @@ interface Drafting {
   readonly last: readonly number[];
 }
 
-function nodeDraft({ project, tools, vip, last, talos }: Drafting, node: NamedNode): DraftNode {
+function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: NamedNode): DraftNode {
   const { node: source, last: evaluated } = evaluatedPatches(project, node.source, tools.bundle);
   const network = networkDraft(project, source, node.address, vip);
   const settings = nodeSettings(project, source, tools.bundle);
@@ -338,7 +344,7 @@ function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
     pods: ranges(values['clusterPodNets']),
     services: ranges(values['clusterSvcNets']),
     domain: asText(values['domain']),
-    cni: cniWord(project),
+    cni: importedCni(project),
   });
   return without({
     ichor: 1,
@@ -363,7 +369,7 @@ function ranges(list: unknown): string | readonly string[] | undefined {
 }
 
 /** Flannel with options, and other settings for which the file has no key, become a patch. */
-function cniWord(project: Project): unknown {
+function importedCni(project: Project): unknown {
   const { cniConfig } = project.values;
   if (!isRecord(cniConfig)) return undefined;
   if (cniConfig['name'] === 'none') return 'none';
@@ -379,7 +385,7 @@ function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown 
       ip: parseIp(address) === undefined ? undefined : address,
       documents: madeByTalhelper(project, source, bundle),
     }));
-  return endpointWord(requiredText(project.values, 'endpoint', project.file), planes);
+  return importedEndpoint(requiredText(project.values, 'endpoint', project.file), planes);
 }
 
 /** The cluster file drops a slash after the port. A patch restores it, because the exact URL is the service-account token issuer. */
@@ -396,7 +402,7 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
   const written = requiredText(project.values, 'clusterName', project.file);
   const isDocumented = hasKubernetesDocuments(parseContract(project.talos));
   const manifests = recordList(inlineManifests);
-  const isFlannel = isRecord(cniConfig) && cniWord(project) === undefined && Object.keys(cniConfig).length > 1;
+  const isFlannel = isRecord(cniConfig) && importedCni(project) === undefined && Object.keys(cniConfig).length > 1;
   const flannel = isDocumented
     ? document('KubeFlannelCNIConfig', without({ extraArgs: valueAt(cniConfig, 'flannel', 'extraArgs') }))
     : { cluster: { network: { cni: cniConfig } } };
@@ -418,7 +424,9 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
 /** The project's notes, without those on secrets that have become references. */
 function remainingNotes(project: Project, secrets: readonly SecretVariable[], text: string): readonly ImportNote[] {
   const inTheClear = new Set(
-    secrets.filter((one) => one.file !== undefined && standsIn(text, one)).map(({ name }) => `variable ${name}`),
+    secrets
+      .filter((one) => one.file !== undefined && containsVariableValue(text, one))
+      .map(({ name }) => `variable ${name}`),
   );
   return project.notes.filter(
     ({ kind, what }) => kind !== 'secret' || !what.startsWith('variable ') || inTheClear.has(what),

@@ -55,7 +55,7 @@ export function schematicOf(node: ProjectNode): PlainMap {
 }
 
 /** The node's `boot` key, from `machineSpec.bootMethod` and the separate schematic for boot media. */
-export function bootWord(node: ProjectNode): PlainMap | undefined {
+export function importedBoot(node: ProjectNode): PlainMap | undefined {
   const method = BOOT_METHODS[asText(machineSpecOf(node).written['bootMethod']) ?? ''];
   const own = node.values['imageSchematic'];
   const isMedia = isRecord(own) && (method ?? 'iso') === 'iso';

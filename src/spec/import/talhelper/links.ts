@@ -56,7 +56,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
       patches: tunnels,
     };
   }
-  const form: Form = {
+  const form: LinkContext = {
     isDocumented,
     address,
     primary,
@@ -93,7 +93,7 @@ function legacyDevices(interfaces: unknown): readonly Device[] {
   return namedDevices(interfaces).map((device) => ({ ...device, name: asText(device.value['interface']) ?? '' }));
 }
 
-interface Form {
+interface LinkContext {
   readonly isDocumented: boolean;
   readonly address: string;
   readonly primary: Device;
@@ -141,7 +141,7 @@ function interfacesPatch(node: ProjectNode, comment: string): readonly DraftPatc
 }
 
 /** Returns no entry for a node's only link if address, gateway and VIP describe it fully. */
-function linkOf(device: Device, form: Form): readonly PlainMap[] {
+function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
   const { value, name, selector } = device;
   if (form.isDocumented && value['wireguard'] !== undefined) return [];
   const isPrimary = device === form.primary;
@@ -154,12 +154,12 @@ function linkOf(device: Device, form: Form): readonly PlainMap[] {
   const canBeImplied = name !== '' || isMacOnly(device);
   if (isSimple && canBeImplied) return [];
   const who = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
-  const found = form.isDocumented ? { selector: selectorWord(device, isPrimary) } : {};
+  const found = form.isDocumented ? { selector: importedSelector(device, isPrimary) } : {};
   return [without({ ...who, ...found, ...body })];
 }
 
 /** The selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
-function selectorWord(device: Device, isPrimary: boolean): PlainMap | undefined {
+function importedSelector(device: Device, isPrimary: boolean): PlainMap | undefined {
   const [alias] = aliasDocuments(device);
   if (alias === undefined) return undefined;
   const match = asText(valueAt(alias, 'selector', 'match'));
@@ -168,14 +168,14 @@ function selectorWord(device: Device, isPrimary: boolean): PlainMap | undefined 
   return { hardwareAddr: isPrimary ? 'mac' : mac };
 }
 
-function linkBody(device: Device, form: Form): PlainMap {
+function linkBody(device: Device, form: LinkContext): PlainMap {
   const { value, name, selector } = device;
   const isPrimary = device === form.primary && !isOnVlanOf(device, form.address);
   const addresses = textList(value['addresses']).map(withPrefix);
   const isStatic = addresses.some((text) => text.split('/')[0] === form.address);
   const isFirst = addresses[0]?.split('/')[0] === form.address;
   const needsAddress = !form.isDocumented && name === '' && !(isMacOnly(device) && selector !== undefined);
-  const dhcp = dhcpWord(value, { isPrimary, isStatic: isPrimary && isStatic });
+  const dhcp = dhcpOverride(value, { isPrimary, isStatic: isPrimary && isStatic });
   // If the link also uses DHCP, keep the static address in the entry to show that both are intended.
   const isImplied = isPrimary && isStatic && isFirst && !needsAddress && dhcp !== true;
   const listed = isImplied ? addresses.slice(1) : addresses;
@@ -203,7 +203,7 @@ function linkBody(device: Device, form: Form): PlainMap {
 }
 
 /** Written only where Ichor's default differs: DHCP on a primary link without a static address, none elsewhere. */
-function dhcpWord(
+function dhcpOverride(
   value: PlainMap,
   link: { readonly isPrimary: boolean; readonly isStatic: boolean },
 ): boolean | undefined {
@@ -245,16 +245,16 @@ function devicePatches(device: Device): readonly DraftPatch[] {
   if (value['wireguard'] !== undefined)
     return linkDocuments([device]).map((document) => ({ text: patchYaml(document) }));
   const options = [
-    ...(value['dhcp'] === true ? moreThanDefault(name, value['dhcpOptions']) : []),
+    ...(value['dhcp'] === true ? nonDefaultDhcpDocuments(name, value['dhcpOptions']) : []),
     ...recordList(value['vlans']).flatMap((vlan) =>
-      vlan['dhcp'] === true ? moreThanDefault(`${name}.${String(vlan['vlanId'])}`, vlan['dhcpOptions']) : [],
+      vlan['dhcp'] === true ? nonDefaultDhcpDocuments(`${name}.${String(vlan['vlanId'])}`, vlan['dhcpOptions']) : [],
     ),
   ];
   return [...memberAliases(device), ...options].map((document) => ({ text: patchYaml(document) }));
 }
 
 /** Skips a DHCPv4Config without options, which Ichor generates itself. */
-function moreThanDefault(name: string, options: unknown): readonly PlainMap[] {
+function nonDefaultDhcpDocuments(name: string, options: unknown): readonly PlainMap[] {
   return dhcpDocuments(name, options).filter(
     (document) => document['kind'] !== 'DHCPv4Config' || document['routeMetric'] !== undefined,
   );

@@ -15,13 +15,13 @@ const SINCE = '1.14';
 /** The oldest config format that can be migrated. */
 const FROM = 'v1.11.0';
 
-export function inWordsOfTalos(text: string, talos: string): string {
+export function migratePatchForTalos(text: string, talos: string): string {
   return isAtLeastMinor(talos, SINCE) ? migrateConfig(text, { from: FROM, to: talos }).text : text;
 }
 
-export function inNewWords(project: Project): Project {
+export function migrateProjectPatches(project: Project): Project {
   if (!isAtLeastMinor(project.talos, SINCE)) return project;
-  const words = new NewWords(project);
+  const words = new PatchMigrator(project);
   const shared = project.patches.map((patch) => words.divided(patch));
   const forControlPlanes = shared.flatMap(({ controlPlanes }) => controlPlanes ?? []);
   const hasOwn = project.nodes.some(({ isControlPlane, patches }) => isControlPlane && patches.length > 0);
@@ -43,7 +43,7 @@ interface DividedSource {
   readonly controlPlanes?: PatchSource;
 }
 
-class NewWords {
+class PatchMigrator {
   readonly #project: Project;
   readonly #changed = new Set<string>();
   readonly #dropped = new Map<string, ImportNote>();

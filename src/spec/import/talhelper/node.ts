@@ -16,8 +16,8 @@ import type { PlainMap } from '../plain-yaml.ts';
 import { document, without } from './devices.ts';
 import { patchYaml } from './links.ts';
 import { BALANCER_LABEL, evaluatedMap, extensionDocuments, firewallDocuments, templateData } from './made.ts';
-import { bootWord } from './installer.ts';
-import { inWordsOfTalos } from './new-words.ts';
+import { importedBoot } from './installer.ts';
+import { migratePatchForTalos } from './new-words.ts';
 import type { Project, ProjectNode } from './project.ts';
 import { volumesDraft } from './volumes.ts';
 
@@ -36,7 +36,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
     ...textList(values['certSANs']),
   ];
   const legacy = templateData(project, node, bundle);
-  const install = installWord(values);
+  const install = installDraft(values);
   return {
     values: without({
       install: install.word,
@@ -46,7 +46,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
       taints: nonEmptyMap(textMap(values['nodeTaints'])),
       certSANs: certSANs.length > 0 ? [...new Set(certSANs)] : undefined,
       volumes: nonEmptyMap(volumes),
-      boot: bootWord(node),
+      boot: importedBoot(node),
     }),
     patches: [
       ...install.patches,
@@ -62,20 +62,20 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
   };
 }
 
-interface InstallWord {
+interface InstallDraft {
   readonly word: PlainMap | undefined;
   readonly patches: readonly DraftPatch[];
 }
 
 /** If both a disk and a selector are set, the selector wins, as in Talos. */
-function installWord(values: PlainMap): InstallWord {
+function installDraft(values: PlainMap): InstallDraft {
   const disk = asText(values['installDisk']) ?? '';
   const selector = isRecord(values['installDiskSelector']) ? values['installDiskSelector'] : undefined;
   if (selector === undefined) return { word: disk === '' ? undefined : { disk }, patches: [] };
   const written = Object.fromEntries(
     Object.entries(selector).map(([key, value]) => [
       key,
-      key === 'size' ? sizeWord(asText(value) ?? '') : (asText(value) ?? ''),
+      key === 'size' ? normalizeSizeUnit(asText(value) ?? '') : (asText(value) ?? ''),
     ]),
   );
   const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: 'the selector has the last word' };
@@ -83,7 +83,7 @@ function installWord(values: PlainMap): InstallWord {
 }
 
 /** Normalises the unit, which Talos reads case-insensitively: `<= 300Gb` → `<= 300GB`. */
-function sizeWord(text: string): string {
+function normalizeSizeUnit(text: string): string {
   return text.replace(
     /([kmgtp])(i?)b?\s*$/i,
     (_, unit: string, binary: string) => `${unit.toUpperCase()}${binary.toLowerCase()}B`,
@@ -98,7 +98,7 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
   const disks = recordList(values['machineDisks']);
   const found: DraftPatch[] = [];
   const add = (machine: PlainMap, comment?: string): void => {
-    const text = inWordsOfTalos(patchYaml({ machine }), project.talos);
+    const text = migratePatchForTalos(patchYaml({ machine }), project.talos);
     found.push({ text, ...(comment !== undefined && { comment }) });
   };
   if (values['ignoreHostname'] === true) found.push(...withoutHostname(hasNetworkDocuments(contract)));

@@ -4,7 +4,7 @@ import { isRecord } from '../../patch-facts.ts';
 import type { ImportNote } from '../note.ts';
 import { asText } from '../plain-yaml.ts';
 import { isAtLeastMinor } from '../../../catalog/version.ts';
-import { bootWord, factoryOf, machineSpecOf } from './installer.ts';
+import { importedBoot, factoryOf, machineSpecOf } from './installer.ts';
 import type { Project } from './project.ts';
 import type { NamedNode } from './import.ts';
 
@@ -76,7 +76,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       'it is a name, so the node has it as `dnsName`. A reinstall also needs its address, `mac` or `uuid`',
     );
   if (isRecord(values['imageSchematic'])) {
-    const isKept = bootWord(source)?.['media'] !== undefined;
+    const isKept = importedBoot(source)?.['media'] !== undefined;
     const reason = isKept
       ? '`boot.media` keeps its id for USB sticks and ISOs; the factory must already know that schematic'
       : 'a network or disk boot uses the node’s own image';

@@ -22,15 +22,15 @@ function put(merge: Record<string, unknown>, { op, path, value }: Readonly<Recor
     .slice(1)
     .split('/')
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
-  if (op === 'remove') return place(merge, steps, { $patch: 'delete' });
-  if (op === 'add' && steps.at(-1) === '-') return place(merge, steps.slice(0, -1), [value]);
+  if (op === 'remove') return trySetAtPath(merge, steps, { $patch: 'delete' });
+  if (op === 'add' && steps.at(-1) === '-') return trySetAtPath(merge, steps.slice(0, -1), [value]);
   const isNumber = Number.isSafeInteger(value) && value !== 0;
   const isPlain = (typeof value === 'string' && value !== '') || typeof value === 'boolean' || isNumber;
-  return (op === 'add' || op === 'replace') && isPlain && place(merge, steps, value);
+  return (op === 'add' || op === 'replace') && isPlain && trySetAtPath(merge, steps, value);
 }
 
 /** Returns false if the path, or one of its parents, already has a value. */
-function place(merge: Record<string, unknown>, steps: readonly string[], value: unknown): boolean {
+function trySetAtPath(merge: Record<string, unknown>, steps: readonly string[], value: unknown): boolean {
   const [step, ...rest] = steps;
   if (step === undefined || step === '' || /^(?:-|[0-9]+)$/.test(step)) return false;
   if (rest.length === 0) {
@@ -40,7 +40,7 @@ function place(merge: Record<string, unknown>, steps: readonly string[], value: 
   }
   merge[step] ??= {};
   const inner = merge[step];
-  return isOpen(inner) && place(inner, rest, value);
+  return isOpen(inner) && trySetAtPath(inner, rest, value);
 }
 
 function isOpen(value: unknown): value is Record<string, unknown> {

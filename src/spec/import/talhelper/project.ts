@@ -12,7 +12,7 @@ import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { commentsOf, type FileComment } from './comments.ts';
 import { FORMER_KEYS, KEYS } from './keys.ts';
-import { inNewWords } from './new-words.ts';
+import { migrateProjectPatches } from './new-words.ts';
 import { PatchReader, type PatchReaderParts, type PatchSource } from './patch-reader.ts';
 import { foreignFields, withoutField } from './talos-fields.ts';
 import { firstDocument } from './patch-text.ts';
@@ -85,7 +85,7 @@ export async function readProject(source: ProjectSource): Promise<Project> {
   const notes: ImportNote[] = [];
   const variables = await ProjectVariables.read(source, notes);
   try {
-    return inNewWords(await readWith(source, variables, notes));
+    return migrateProjectPatches(await readWith(source, variables, notes));
   } catch (reason) {
     throw variables.unfilled() ?? reason;
   }

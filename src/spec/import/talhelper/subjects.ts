@@ -6,7 +6,7 @@ import type { Project, ProjectNode } from './project.ts';
 
 type KeyPath = readonly string[];
 
-const CLUSTER_PLACES: Readonly<Record<string, KeyPath>> = {
+const CLUSTER_KEY_PATHS: Readonly<Record<string, KeyPath>> = {
   clusterName: ['name'],
   talosVersion: ['talos'],
   kubernetesVersion: ['kubernetes'],
@@ -21,7 +21,7 @@ const CLUSTER_PLACES: Readonly<Record<string, KeyPath>> = {
   patches: ['patches'],
 };
 
-const NODE_PLACES: Readonly<Record<string, KeyPath>> = {
+const NODE_KEY_PATHS: Readonly<Record<string, KeyPath>> = {
   ipAddress: ['address'],
   installDisk: ['install', 'disk'],
   installDiskSelector: ['install', 'disk'],
@@ -51,8 +51,8 @@ export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] 
       const path = isThere ? ['classes', GROUPS[head]] : [];
       return isWhole || !isThere ? [{ ...linesOf(comment), path }] : [];
     }
-    if (isListed(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_PLACES) return [];
-    return [{ ...linesOf(comment), path: [...(CLUSTER_PLACES[head] ?? []), ...rest] }];
+    if (isListed(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_KEY_PATHS) return [];
+    return [{ ...linesOf(comment), path: [...(CLUSTER_KEY_PATHS[head] ?? []), ...rest] }];
   });
 }
 
@@ -65,10 +65,10 @@ export function nodeRemarks({ comments }: Project, node: ProjectNode, values: Pl
     const { path, place } = comment;
     const isOwn = place === own || place.startsWith(`${own}.`);
     const isOfGroup = path[0] === group && path.length > 1 && path[1] !== 'patches' && !ownKeys.has(path[1] ?? '');
-    const isOfCluster = (path[0] ?? '') in NODE_PLACES;
+    const isOfCluster = (path[0] ?? '') in NODE_KEY_PATHS;
     if (isListed(comment) || !(isOwn || isOfGroup || isOfCluster)) return [];
     const rest = path.slice(isOwn ? 2 : isOfGroup ? 1 : 0);
-    return [{ ...linesOf(comment), path: placeInNode(rest, values) }];
+    return [{ ...linesOf(comment), path: pathInNode(rest, values) }];
   });
 }
 
@@ -77,9 +77,10 @@ function isListed({ place }: FileComment): boolean {
   return /(^|\.)(patches|extraManifests)\[\d+\]$/.test(place);
 }
 
-function placeInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
-  if (head === 'networkInterfaces') return placeOfLink(rest, values);
-  if (head !== 'schematic') return [...(NODE_PLACES[head] ?? []), ...(NODE_PLACES[head] === undefined ? [] : rest)];
+function pathInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
+  if (head === 'networkInterfaces') return linkCommentPath(rest, values);
+  if (head !== 'schematic')
+    return [...(NODE_KEY_PATHS[head] ?? []), ...(NODE_KEY_PATHS[head] === undefined ? [] : rest)];
   const [, part, list, item] = rest;
   if (part === 'extraKernelArgs') return ['image', 'kernelArgs', ...(list === undefined ? [] : [list])];
   if (part !== 'systemExtensions') return ['image', ...rest.slice(1)];
@@ -87,7 +88,7 @@ function placeInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
 }
 
 /** If the link has no `links` entry, the comment goes on `link`, `mac` or `address`. */
-function placeOfLink([name, ...rest]: KeyPath, values: PlainMap): KeyPath {
+function linkCommentPath([name, ...rest]: KeyPath, values: PlainMap): KeyPath {
   const key = ['links', 'link', 'mac', 'address'].find((word) => values[word] !== undefined) ?? 'address';
   return key === 'links' && name !== undefined ? [key, name, ...rest] : [key];
 }

@@ -9,7 +9,7 @@ import { isSchematicId, schematicId, VANILLA_SCHEMATIC_ID } from '../../../talos
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import { isRecord, listAt } from '../../patch-facts.ts';
 import type { DraftPatch } from '../draft.ts';
-import { USUAL } from '../from-configs.ts';
+import { FALLBACK_VERSIONS } from '../from-configs.ts';
 import { configOf, type MachineConfig } from '../machine-configs.ts';
 import { setsKey, type Key } from '../settings.ts';
 import { patchYaml } from '../talhelper/links.ts';
@@ -65,7 +65,7 @@ function nodeConfig(
   encrypted: unknown,
 ): { readonly config: MachineConfig; readonly schematic?: string; readonly notes: readonly ImportNote[] } {
   const { project } = source;
-  const talos = tagOf(project.talosVersion ?? USUAL.talos);
+  const talos = tagOf(project.talosVersion ?? FALLBACK_VERSIONS.talos);
   const { host, ip: address, role, data } = node;
   const inputs = {
     node: host,

@@ -52,13 +52,13 @@ export class TopfSecrets {
     }
     if (typeof value !== 'string' || !(VALS.test(value) || isCiphertext(encrypted)))
       return { open: value, marked: value };
-    return this.#sides(this.#variableFor(value, words));
+    return this.#valueAndMarker(this.#variableFor(value, words));
   }
 
   /** Implements the template function `env`. */
   environment(name: string, value: string | undefined): { readonly open: string; readonly marked: string } {
     const known = this.variables().find((one) => one.reference?.['env'] === name);
-    return this.#sides(
+    return this.#valueAndMarker(
       known ??
         this.#add({ name: this.#freeName([name]), reference: { env: name }, isOwn: true, ...(value && { value }) }),
     );
@@ -75,7 +75,7 @@ export class TopfSecrets {
       if (own === other) continue;
       const filled = (part: (variable: SecretVariable) => string): string =>
         other.replaceAll(/ichorsecret\d+x/g, (marker) => part(this.#known.get(marker) ?? { name: marker }));
-      const isPlain = filled((variable) => this.#sides(variable).open) === own;
+      const isPlain = filled((variable) => this.#valueAndMarker(variable).open) === own;
       put(scalar, isPlain ? filled(({ name }) => `\${${name}}`) : `\${${this.#variableFor(own, keys).name}}`);
     }
     return textOf(documents);
@@ -121,7 +121,7 @@ export class TopfSecrets {
     return variable;
   }
 
-  #sides(variable: SecretVariable): { readonly open: string; readonly marked: string } {
+  #valueAndMarker(variable: SecretVariable): { readonly open: string; readonly marked: string } {
     const [marker = ''] = [...this.#known].find(([, one]) => one === variable) ?? [];
     return { open: variable.value ?? standIn(variable.name), marked: marker };
   }

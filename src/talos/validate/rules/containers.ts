@@ -9,7 +9,7 @@ import { all } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
 
 export const containerRules: DocumentRules = {
-  ContainerConfig: all(name, image, environment, mounts, security, surroundings, dependsOn),
+  ContainerConfig: all(name, image, environment, mounts, security, runtimeSettings, dependsOn),
 };
 
 function name(document: Field, context: RuleContext): void {
@@ -113,7 +113,7 @@ function capabilityProblem(capability: string): Reason {
 }
 
 /** Checks the container's network, resources and user. */
-function surroundings(document: Field, context: RuleContext): void {
+function runtimeSettings(document: Field, context: RuleContext): void {
   const mode = at(document, 'network', 'mode');
   if (!['', 'none', 'host'].includes(text(mode)))
     context.error(mode, `the network mode is none or host, not ${quote(text(mode))}`);

@@ -54,17 +54,17 @@ function hcloud(document: Field, context: RuleContext): void {
 }
 
 /** The first patch releases that accept `auto: off` without a hostname, which leaves the name to DHCP or the platform. */
-const OFF_ALONE: Readonly<Record<string, number>> = { '1.12': 9, '1.13': 3 };
+const AUTO_OFF_SINCE_PATCH: Readonly<Record<string, number>> = { '1.12': 9, '1.13': 3 };
 
 function hostname(document: Field, context: RuleContext): void {
   const auto = at(document, 'auto');
   const name = at(document, 'hostname');
   const mode = text(auto) || 'off';
-  const takesOffAlone = context.patch >= (OFF_ALONE[context.minor] ?? 0);
+  const takesOffAlone = context.patch >= (AUTO_OFF_SINCE_PATCH[context.minor] ?? 0);
   const isNothing = takesOffAlone ? !isSet(auto) : mode === 'off';
   if (text(name) === '' && isNothing) {
     const hint = isSet(auto)
-      ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, taken from ${context.minor}.${OFF_ALONE[context.minor]} on)`
+      ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, taken from ${context.minor}.${AUTO_OFF_SINCE_PATCH[context.minor]} on)`
       : '';
     context.error(document, `auto or hostname must be set${hint}`);
   }
