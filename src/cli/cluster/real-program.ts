@@ -25,7 +25,7 @@ export async function runRealProgram(context: IchorContext, { program, args, con
   const file = writeCredentialsFile(config, context);
   let code: number;
   try {
-    code = await context.runProgram(program, args, { [VARIABLES[program]]: file.path });
+    code = await context.runProgram(program, args, { ...forcedProxy(context), [VARIABLES[program]]: file.path });
   } finally {
     file.remove();
   }
@@ -47,4 +47,11 @@ export function refuseSimulated(surroundings: Surroundings, program: string, hos
   throw new IchorError('refused', `${program} does not know the simulated machines: it would ask real ones`, {
     hint: 'Start `ichor sim --real-addresses` in a network namespace that has the addresses of the file, and run this there. `ichor logs`, `services` and `events` work with any simulation.',
   });
+}
+
+/** Translates `ICHOR_PROXY` for talosctl and kubectl, which read only `HTTPS_PROXY`. talosctl does not support `socks5h`. */
+function forcedProxy({ env }: IchorContext): Readonly<Record<string, string>> {
+  const forced = env['ICHOR_PROXY'] ?? '';
+  if (forced === '') return {};
+  return forced === 'direct' ? { NO_PROXY: '*' } : { HTTPS_PROXY: forced.replace(/^socks5h/, 'socks5') };
 }

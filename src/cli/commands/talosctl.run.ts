@@ -37,7 +37,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const endpoints = spec?.role === 'controlplane' ? [address] : controlPlaneIps(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
   const context = await createTalosContext(bundle, { ...briefLifetime(this), endpoints, nodes: [address] });
-  await runRealProgram(withForcedProxy(this), {
+  await runRealProgram(this, {
     program: 'talosctl',
     args,
     config: renderTalosconfig(cluster.name, context),
@@ -55,15 +55,7 @@ export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...arg
     clusterName: cluster.name,
     endpoint: endpoint.url,
   });
-  await runRealProgram(withForcedProxy(this), { program: 'kubectl', args, config: renderKubeconfig(entry) });
-}
-
-/** Translates `ICHOR_PROXY` for talosctl and kubectl, which read only `HTTPS_PROXY`. talosctl does not support `socks5h`. */
-function withForcedProxy(context: IchorContext): IchorContext {
-  const forced = context.env['ICHOR_PROXY'] ?? '';
-  if (forced === '') return context;
-  const proxy = forced === 'direct' ? { NO_PROXY: '*' } : { HTTPS_PROXY: forced.replace(/^socks5h/, 'socks5') };
-  return { ...context, env: { ...context.env, ...proxy } };
+  await runRealProgram(this, { program: 'kubectl', args, config: renderKubeconfig(entry) });
 }
 
 interface NodeTarget {
