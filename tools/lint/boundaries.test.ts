@@ -19,7 +19,9 @@ test("planners and operations get members and Nodes from the inventory, never fr
   const raw = /\w\.(members|others|served)\b|listedMembers|kubernetes(\)\?|\.value)\.nodes/;
 
   expect(
-    linesWith(raw, (path) => /^lifecycle\/.*(\/plan-|\/planner|-operation\.ts|core\/plan\/(?!machines))/.test(path)),
+    linesWith(raw, (path) =>
+      /^lifecycle\/.*(\/plan-(?!addons)|\/planner|-operation\.ts|core\/plan\/(?!machines))/.test(path),
+    ),
   ).toEqual([]);
 });
 

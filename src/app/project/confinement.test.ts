@@ -161,7 +161,7 @@ test("a backup takes no file from outside along that only a chart's values name"
 });
 
 test('every module that starts a program is known to the rules for files from Git', () => {
-  const root = fileURLToPath(new URL('..', import.meta.url));
+  const root = fileURLToPath(new URL('../..', import.meta.url));
   const starting = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(?!cli|gen).*(?<!\.test)\.ts$/.test(name))
     .filter((name) => readFileSync(join(root, name), 'utf8').includes('node:child_process'));
@@ -170,8 +170,8 @@ test('every module that starts a program is known to the rules for files from Gi
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
     'addons/helm/program.ts',
-    'app/runs/gates.ts',
     'app/netboot/netboot-evidence.ts',
+    'app/runs/gates.ts',
     'backup/trial-etcd.ts',
     'netboot/http/neighbours.ts',
     'providers/power/system-wire.ts',

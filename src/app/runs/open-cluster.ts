@@ -78,7 +78,8 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
     },
     async plan(operation, given) {
       const { plan, note } = await preview(host, placeOf(given), operation);
-      return { plan, note };
+      // The copy is plain data, without the kinds that its steps carry.
+      return { plan: structuredClone(plan), note };
     },
     run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
     backup: (request) => takeBackup(host, { cluster, surroundings }, { ...request, at }),

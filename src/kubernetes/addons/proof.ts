@@ -71,7 +71,7 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
 }
 
 /** Pods first: a claim that is in use stays until they are gone. */
-export async function removeProof(
+async function removeProof(
   server: ObjectServer,
   name: string,
   signal: AbortSignal,

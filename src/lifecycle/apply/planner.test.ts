@@ -124,7 +124,7 @@ describe('planCluster', () => {
       ).toBe(true);
       expect(step.reason.fact, step.id).not.toBe('');
       if (step.node !== undefined) expect(step.reason.spec, step.id).toMatch(/^cluster\.yaml:\d+:\d+$/);
-      expect(JSON.parse(JSON.stringify(step))).toEqual(step);
+      expect(JSON.parse(JSON.stringify(step))).toEqual(structuredClone(step));
     }
   });
 

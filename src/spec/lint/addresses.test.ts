@@ -91,6 +91,7 @@ describe('ranges', () => {
 
     expect(rules(await lint(dualPods))).toEqual(['warning ranges-unequal']);
     expect(rules(await lint(dualPods, ['v1.13.9', 'v1.14.1'], ['v1.36.3', 'v1.37.0']))).toEqual([
+      'warning talos-known-bad',
       'error ranges-unequal',
     ]);
     expect(

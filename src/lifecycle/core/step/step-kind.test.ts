@@ -1,11 +1,8 @@
-import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { seen, stepOf } from '../../../../test/support/step-table.ts';
-import type { StepDefinition } from './step-kind.ts';
+import { SUBJECTS } from '../../subjects.ts';
 
-const files = readdirSync(new URL('.', import.meta.url)).filter((name) => !name.endsWith('.test.ts'));
-const modules: object[] = await Promise.all(files.map((name) => import(`./${name}`)));
-const kinds: StepDefinition[] = modules.flatMap(Object.values).filter((value) => value.among !== undefined);
+const kinds = Object.values(SUBJECTS).flat();
 
 test('there are kinds, and no two have the same name', () => {
   expect(kinds.length).toBeGreaterThan(40);
