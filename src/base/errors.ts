@@ -30,11 +30,11 @@ export const ERROR_CODES = {
   unsupported: {
     exit: 3,
     http: 501,
-    meaning: 'The node or service does not know this call in its present version or state.',
+    meaning: 'The node or service does not support this call in its current version or state.',
   },
   'permission-denied': { exit: 3, http: 403, meaning: 'The credentials are known but do not allow this.' },
   refused: { exit: 4, http: 409, meaning: 'An invariant forbids it, or a confirmation is missing.' },
-  'world-moved': { exit: 4, http: 409, meaning: 'A fact that the plan rests on has changed since it was read.' },
+  'world-moved': { exit: 4, http: 409, meaning: 'State that the plan depends on has changed since it was read.' },
   'identity-mismatch': { exit: 4, http: 409, meaning: 'The machine that answered is not the one that was meant.' },
   unreachable: { exit: 5, http: 503, meaning: 'Nothing answered, or the connection broke.' },
   deadline: { exit: 5, http: 504, meaning: 'The answer did not come in time.' },

@@ -11,7 +11,7 @@ export interface LockOwner {
   readonly host: string;
   /** Milliseconds since the epoch. */
   readonly since: number;
-  /** `ichor apply` */
+  /** The command that holds the lock, such as `ichor apply`. */
   readonly command: string;
 }
 
@@ -70,7 +70,7 @@ function processIdentity(pid: number): string | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The program name, in parentheses, may contain any character.
+    // Split after the last parenthesis, because the program name before it may contain any character.
     const start = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
     return start === undefined ? undefined : `${boot} ${start}`;
   } catch {
@@ -104,10 +104,10 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   const value = parsed(text);
   refuseNewerFormat(value, path, 1);
   if (isEntry(value)) return value;
-  // Earlier versions wrote the process id alone into the locks of downloads.
+  // Download locks written by earlier versions contain only the process id.
   if (typeof value === 'number') return { pid: value, host: '', since: 0, command: 'ichor' };
   throw new IchorError('invalid-input', `${path} is not a lock file of this version of Ichor`, {
-    hint: 'If no other run is going on, delete it.',
+    hint: 'If no other run is active, delete the lock file.',
   });
 }
 
@@ -136,7 +136,7 @@ function isSame(left: Entry | undefined, right: Entry): boolean {
   return left?.id === right.id && left?.pid === right.pid && left.since === right.since;
 }
 
-/** A power cut may leave an empty file. */
+/** Returns undefined for invalid JSON, such as the empty file that a power cut may leave. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -37,7 +37,7 @@ interface Connection {
   readonly closed: AbortController;
 }
 
-/** Callers set deadlines by their signals. */
+/** undici's response timeouts are disabled, because callers set deadlines with their abort signals. */
 const TIMEOUTS = { headersTimeout: 0, bodyTimeout: 0, keepAliveTimeout: 600_000 };
 
 /** Each request in flight has its own connection. A connection on which a request failed is never used again. */
@@ -79,7 +79,7 @@ export class HttpClient {
   }
 
   async #create(): Promise<Connection> {
-    // undici takes 70 ms to load, and many commands send no request.
+    // Imported lazily: undici takes 70 ms to load, and many commands send no request.
     const undici = await import('undici');
     const closed = new AbortController();
     // undici never dials this origin.
@@ -137,7 +137,7 @@ function exchange(client: Dispatcher, call: HttpCall, reset: boolean): Promise<H
 
 const CLOSED_EARLY = ['UND_ERR_SOCKET', 'UND_ERR_DESTROYED', 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH'];
 
-/** Callers classify failures by the operating system's codes. */
+/** Converts undici's errors for a closed connection to ECONNRESET, because callers classify failures by system error code. */
 function withSystemCode(reason: unknown): unknown {
   if (!(reason instanceof Error && 'code' in reason && CLOSED_EARLY.includes(String(reason.code)))) return reason;
   return Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });

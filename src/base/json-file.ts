@@ -40,7 +40,7 @@ function firstMistake(text: string): Mistake | undefined {
         : { offset, what: `expected ${NAMES[expected]}` };
     if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} deep` };
     at = word === '"' ? endOfText(text, offset) : offset + word.length;
-    if (at < 0) return { offset, what: 'this text is not closed, or has a line break or a wrong escape in it' };
+    if (at < 0) return { offset, what: 'this string is not closed, or contains a line break or an invalid escape' };
     [expected, previous] = [next, offset];
   }
 }

@@ -26,7 +26,7 @@ export class ProxyError extends IchorError {
   constructor({ host, port }: SocketAddress, why: string, cause?: unknown) {
     super('unreachable', `${socketKey(host, port)} is not reachable (${why})`, {
       cause,
-      hint: 'Check the machine, and the proxy in ICHOR_PROXY or HTTPS_PROXY. NO_PROXY lists what is only reached directly.',
+      hint: 'Check the machine, and the proxy in ICHOR_PROXY or HTTPS_PROXY. To bypass the proxy, list the address in NO_PROXY.',
     });
     this.why = why;
   }

@@ -3,13 +3,13 @@ import { BlockList, isIP } from 'node:net';
 import { IchorError } from './errors.ts';
 
 export interface HttpProxy {
-  /** Without the login: safe to print. */
+  /** The proxy's URL without credentials, which is safe to print. */
   readonly origin: string;
   /** The value of `Proxy-Authorization`. */
   readonly authorization?: string;
 }
 
-/** Undefined: connect directly. Throws when the variable holds no address. */
+/** Returns the proxy for a URL, or undefined to connect directly. Throws if the proxy variable is not a valid address. */
 export type ProxyFor = (target: URL) => HttpProxy | undefined;
 
 export const PROXY_HINT = 'Check HTTPS_PROXY and HTTP_PROXY, or list the host or its subnet in NO_PROXY.';

@@ -8,7 +8,7 @@ import { setMaxListeners } from 'node:events';
 export interface Clock {
   /** The time of day, in milliseconds since the epoch. It jumps when the system's clock is set, so durations use `monotonic`. */
   now(): number;
-  /** Read it with the function `monotonic`. A clock whose time of day never jumps may leave it out. */
+  /** Call the `monotonic(clock)` helper instead of this method. A clock whose time of day never jumps may omit it. */
   monotonic?(): number;
   /** Calls back once after `ms`; returns the function that cancels it. Does not keep the process alive by itself once cancelled. */
   setTimer(ms: number, callback: () => void): () => void;

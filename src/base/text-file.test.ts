@@ -28,7 +28,7 @@ test.each<readonly [string, string | Buffer, string]>([
 
 test.each<readonly [string, Buffer]>([
   ['file is a binary file', Buffer.from('name: a\0b\n')],
-  ['file is not UTF-8 text: line 2 has a letter of a legacy code page', Buffer.from([0x6e, 0x0a, 0xe9, 0x0a])],
+  ['file is not UTF-8 text: line 2 has a character from a legacy code page', Buffer.from([0x6e, 0x0a, 0xe9, 0x0a])],
   ['file is damaged UTF-16 text', Buffer.from([0xff, 0xfe, 0x6e, 0x00, 0x6e])],
   ['file is UTF-32', Buffer.from([0x6e, 0, 0, 0, 0x6e, 0, 0, 0])],
 ])('says that a %s', (message, content) => {

@@ -33,7 +33,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
   const handle = openSync(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
   try {
     const stats = fstatSync(handle);
-    if (stats.isDirectory()) throw notText(named, 'is a folder', 'Name a file in it.');
+    if (stats.isDirectory()) throw notText(named, 'is a folder', 'Name a file in that folder.');
     if (stats.size > maxBytes)
       throw notText(
         named,
@@ -119,7 +119,11 @@ export function decodeText(bytes: Uint8Array, named: string): string {
     if (encoding !== 'utf-8') throw notText(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
     if (bytes.includes(0)) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
     const hint = `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`;
-    throw notText(named, `is not UTF-8 text: line ${lineOfBadByte(bytes)} has a letter of a legacy code page`, hint);
+    throw notText(
+      named,
+      `is not UTF-8 text: line ${lineOfBadByte(bytes)} has a character from a legacy code page`,
+      hint,
+    );
   }
   if (text.includes('\0')) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');

@@ -7,7 +7,7 @@ export interface TlsServer {
   /** The name or address that the certificate must have, whatever address was dialled. */
   readonly host: string;
   readonly options: ConnectionOptions;
-  /** Absent: Node verifies the certificate, and throws its own error. */
+  /** Custom verification. If absent, Node verifies the certificate and throws its own error. */
   readonly trust?: {
     /** SHA-256 in lower-case hexadecimal. It replaces the check against a CA. */
     readonly fingerprint: string | undefined;
@@ -28,7 +28,7 @@ export async function startTls(
       ...options,
       socket: plain,
       rejectUnauthorized: trust === undefined,
-      // An address is not a server name (RFC 6066).
+      // Send no SNI for an IP address, which RFC 6066 forbids.
       servername: isIP(host) === 0 ? host : '',
       checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
     }).on('error', () => undefined);

@@ -73,7 +73,7 @@ async function throughHttp(proxy: HttpProxy, { host, port }: SocketAddress, sign
   }
 }
 
-/** The proxy resolves a name, as it does for talosctl. */
+/** Connects through a SOCKS5 proxy. The proxy resolves host names, as it does for talosctl. */
 async function throughSocks(url: URL, destination: SocketAddress, signal: AbortSignal): Promise<Socket> {
   const { SocksClient } = await import('socks');
   const address = { host: hostOf(url), port: Number(url.port || 1080) };

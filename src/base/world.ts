@@ -48,7 +48,7 @@ export interface ProxyRoutes {
   usedFor(address: SocketAddress): string | undefined;
 }
 
-/** Under this name the world file lists the socket of all simulated BMCs and plugs. */
+/** The placeholder address under which the world file lists the socket of all simulated BMCs and plugs. */
 export const SIMULATED_POWER = { host: 'power.invalid', port: 80 } as const;
 /** The login of all simulated BMCs and plugs. Real credentials are never sent to them. */
 export const SIMULATED_LOGIN = { username: 'admin', password: 'simulated' } as const;

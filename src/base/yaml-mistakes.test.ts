@@ -15,9 +15,9 @@ describe('what makes a text no YAML is named at its place', () => {
     [
       'an open merge conflict',
       'a: 1\n<<<<<<< HEAD\nb: 1\n=======\nb: 2\n>>>>>>> x\nc: 3\n',
-      '2:1 an open merge conflict',
+      '2:1 an unresolved Git merge conflict',
     ],
-    ['a fence of Markdown', '```yaml\na: 1\nb: 2\n```\n', '1:1 this line is a fence'],
+    ['a fence of Markdown', '```yaml\na: 1\nb: 2\n```\n', '1:1 this line is a Markdown code fence'],
     [
       'a no-break space after a colon',
       'a: 1\nb:\u00A02\nc: 3\n',

@@ -5,7 +5,7 @@
 import { counted } from './plural.ts';
 
 export interface Mistake {
-  /** Both count from 1. */
+  /** Line and column count from 1. */
   readonly line: number;
   readonly column: number;
   readonly message: string;
@@ -37,7 +37,7 @@ export function describeYamlError(
     explainBrokenYaml(text, before.length) ?? {
       ...place,
       message: `not valid YAML: ${error.message}`,
-      hint: 'Look at the indentation and the quotes around that place.',
+      hint: 'Check the indentation and the quotes near that line.',
     }
   );
 }
@@ -72,8 +72,8 @@ function invisibleIn(lines: readonly string[]): readonly Mistake[] {
         {
           line: index + 1,
           column: at + 1,
-          message: `there is an invisible character here: a ${NAMES[character] ?? 'character without a shape'} (${code})`,
-          hint: 'It came with copied text. Delete it, and type a plain space if one belongs there.',
+          message: `there is an invisible character here: a ${NAMES[character] ?? 'non-printing character'} (${code})`,
+          hint: 'The character probably came with copied text. Delete it, and type a plain space if one belongs there.',
         },
       ];
     });
@@ -89,7 +89,7 @@ function openConflict(lines: readonly string[]): Mistake | undefined {
   const end = lines.findIndex((line) => /^>{7}( |$)/.test(line));
   const first = [start, end].find((index) => index !== -1);
   if (first === undefined) return undefined;
-  const message = 'an open merge conflict of Git begins here';
+  const message = 'an unresolved Git merge conflict begins here';
   const hint = 'Keep the lines that you want, and delete the others and the markers <<<<<<<, ======= and >>>>>>>.';
   return { line: first + 1, column: 1, message, hint };
 }
@@ -97,8 +97,8 @@ function openConflict(lines: readonly string[]): Mistake | undefined {
 function markdownFence(lines: readonly string[]): Mistake | undefined {
   const index = lines.findIndex((line) => /^\s*(`{3}|~{3})/.test(line));
   if (index === -1) return undefined;
-  const message = 'this line is a fence of Markdown (```), not YAML';
-  const hint = 'It was copied with the text of a web page or a chat. Delete it, and the one at the end.';
+  const message = 'this line is a Markdown code fence (```), not YAML';
+  const hint = 'Delete the opening and the closing fence. They were probably copied from a web page or a chat.';
   return { line: index + 1, column: (lines[index] ?? '').search(/\S/) + 1, message, hint };
 }
 
@@ -106,7 +106,12 @@ function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefi
   const index = near(nearLine, lines).find((at) => /^ *\t\s*[^\s#]/.test(lines[at] ?? ''));
   if (index === undefined) return undefined;
   const column = (lines[index] ?? '').indexOf('\t') + 1;
-  return { line: index + 1, column, message: 'this line is indented with a tab', hint: 'YAML takes spaces only.' };
+  return {
+    line: index + 1,
+    column,
+    message: 'this line is indented with a tab',
+    hint: 'Indent YAML with spaces only.',
+  };
 }
 
 /** Finds a line whose indentation matches no open block above it. */

@@ -122,7 +122,7 @@ class Walk {
 
   #aliasSize(alias: Node & { readonly source: string }): number {
     const at = sourceRange(alias);
-    // The reader of the values reports an alias without an anchor.
+    // An alias without an anchor is reported later, when the document is converted to values.
     if (!this.#anchors.has(alias.source)) return 1;
     const size = this.#anchors.get(alias.source);
     if (size === undefined)

@@ -7,9 +7,9 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     '`kubernetes:NAMESPACE` keeps locks, journals and boot records in [a shared store](../guide/replicas.md). Default: `files`.',
   'ICHOR_STORE_KUBECONFIG, ICHOR_STORE_CONTEXT': "The kubeconfig and context of that store's API server.",
   'KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, ICHOR_STORE_ACCOUNT':
-    "Without that kubeconfig: the API server of the pod, and the directory with its service account's `token` and `ca.crt`, if it is not the usual one.",
+    "The shared store's API server in a pod, and an optional other directory for the service account's `token` and `ca.crt`. Used if `ICHOR_STORE_KUBECONFIG` is not set.",
   ICHOR_STORE_LEASE:
-    'The seconds after which a silent process loses its clusters and locks in that store. Default: 75.',
+    'The seconds after which an unresponsive process loses its clusters and locks in the shared store. Default: 75.',
   ICHOR_VOLUME:
     'With a shared store: the directory that outlives the pod, for `STATE/snapshots/` and `STATE/bundles/`.',
   ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
@@ -23,7 +23,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'TALOSCONFIG, TALOS_HOME': 'The file that `ichor talosconfig` merges into and `ichor import cluster` reads.',
   'HTTPS_PROXY, HTTP_PROXY, NO_PROXY':
     'The proxy for downloads, and for nodes and Proxmox VE where they cannot be reached directly.',
-  ICHOR_PROXY: 'An HTTP or SOCKS5 proxy that all connections to nodes and Proxmox VE take, or `direct` for none.',
+  ICHOR_PROXY: 'An HTTP or SOCKS5 proxy for all connections to nodes and Proxmox VE, or `direct` for none.',
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
     'Access to the backup bucket, unless `backup.s3` sets these.',
   'GIT_SSH_COMMAND, GIT_SSH': 'The SSH command for fetching the GitOps repository, and for `ichor watch --git`.',
@@ -49,7 +49,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   ],
   'STATE/CLUSTER/records/': [
     'What `ichor watch` must remember across a restart.',
-    'It may send an alert again, or retry a commit that has failed.',
+    '`ichor watch` may send an alert again, or retry a commit that has failed.',
   ],
   'STATE/CLUSTER/sent-settings.json': [
     'Keyed digests of the settings that this computer has sent.',

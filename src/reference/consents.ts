@@ -34,9 +34,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'overwrite:secrets': ['A rotation on simulated machines, which rewrites the real bundle.'],
   'forget:KEY': ['Deleting an old Secrets key, such as `key2`, that snapshots unknown to Ichor may need.'],
   'install:NODE': [
-    'An upgrade to the installer of the file, where Ichor cannot tell whether the node runs it already.',
+    'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image.',
   ],
-  'adopt:NODE/installer': ['Recording that the node runs the installer of the file, without an upgrade.'],
+  'adopt:NODE/installer': ['Recording that the node runs the installer image in the cluster file, without an upgrade.'],
   'send:KIND': [
     'Changing a document kind, or a field such as `machine.x`, whose effect on a running node Ichor does not know.',
   ],

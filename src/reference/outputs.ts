@@ -47,7 +47,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   'image urls': 'The URLs of each image.',
   'image schematic': 'Each schematic, and the nodes that use it.',
   'image id': 'The id and the canonical form of the schematic.',
-  'image diff': 'The running and the wanted image of each node.',
+  'image diff': 'The running and the desired image of each node.',
   'image download': 'The file that was downloaded.',
   'image usb': 'The removable disks, or the drive that was written.',
   'image bundle create': 'The directory and its size.',

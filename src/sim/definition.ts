@@ -86,7 +86,7 @@ export interface DeviceDefinition {
   readonly files?: readonly string[];
 }
 
-/** `network`: a real boot server is asked by DHCP. */
+/** A boot source. With `network`, the machine sends DHCP requests to a real boot server. */
 export type BootSource = 'disk' | 'media' | 'network';
 
 /** An extra network on the machine's ports, beyond those in its first config, to which the machine can be moved. */

@@ -40,7 +40,7 @@ export type MachineFault =
   /** Connections are accepted but never answered, until `heal`. */
   | { readonly kind: 'silent' }
   | { readonly kind: 'heal' }
-  /** machined dies and the kernel restarts, streams break. */
+  /** machined crashes and the machine reboots, which breaks open streams. */
   | { readonly kind: 'restart' }
   /** The API presents a certificate from an unknown CA. */
   | { readonly kind: 'wrong-certificate' }
@@ -69,7 +69,7 @@ export type MachineFault =
   | { readonly kind: 'time-server-silent'; readonly server: string }
   /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
   | { readonly kind: 'keys-unavailable' }
-  /** The machine accepts and shows a new config, and runs the old one until it boots or heals, as when its controllers fail. */
+  /** The machine accepts and reports a new config, but keeps running the old one until it reboots or heals. This simulates failing controllers. */
   | { readonly kind: 'config-ignored' }
   /** The kernel logs this line at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
@@ -100,7 +100,7 @@ export interface FaultBook {
   readonly calls: ReadonlyMap<string, number>;
   /** Notifies when a fault hits a call: before the call takes effect, or afterwards for reply faults. */
   onHit(listener: (hit: FaultHit) => void): () => void;
-  /** Called by the transport that applies a fault of the reply, once the call has had its effect. */
+  /** Reports a reply fault to the listeners. The transport calls this after the call has taken effect. */
   announce(hit: FaultHit): void;
 }
 

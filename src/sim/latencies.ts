@@ -3,7 +3,7 @@
  * connection. Values measured on a real node say so.
  */
 export interface Latencies {
-  /** Power to the first line of the kernel. */
+  /** From power-on to the kernel's first log line. */
   readonly firmware: number;
   /** From kernel start to machined. After a kexec, this is the only boot delay. */
   readonly kernel: number;
@@ -11,7 +11,7 @@ export interface Latencies {
   readonly kexec: number;
   /** machined reading the stored config from STATE. */
   readonly loadConfig: number;
-  /** From a config that was found at boot to the secured API. */
+  /** From finding a config at boot until the secured API is up. */
   readonly secureApi: number;
   /** Startup of a control plane's trustd, which signs the workers' certificates. */
   readonly trustd: number;
@@ -32,21 +32,21 @@ export interface Latencies {
   /** The CRI containerd becoming healthy (measured 1 s). */
   readonly cri: number;
   readonly kubeletPull: number;
-  /** Kubelet process to its health check passing (measured 2 s). */
+  /** From kubelet start until its health check passes (measured 2 s). */
   readonly kubelet: number;
   readonly etcdPull: number;
-  /** etcd process to its first answer (measured 1 s). */
+  /** From etcd start until its first response (measured 1 s). */
   readonly etcdStart: number;
   /** From etcd's first answer until the service is healthy and EtcdMembers exists (measured 4 s). */
   readonly etcdHealth: number;
   /** Until a second Bootstrap is AlreadyExists instead of OK (measured 1 s). */
   readonly etcdDirectory: number;
-  /** From a running etcd elsewhere to the member being added as a learner (measured 1.6 s). */
+  /** From etcd running on another node until this member is added as a learner (measured 1.6 s). */
   readonly etcdJoin: number;
   readonly staticPodPull: number;
   /** From a static pod change until its old container stops. The kubelet polls Talos every 20 s (measured 5 to 25 s). */
   readonly podSync: number;
-  /** kube-apiserver process to /readyz. */
+  /** From kube-apiserver start until /readyz passes. */
   readonly apiServer: number;
   readonly controllerManager: number;
   readonly scheduler: number;

@@ -9,12 +9,12 @@ const POLL_MS = 1_000;
 const MOST_PERIODS = 30;
 
 /**
- * Resolves when no machine has changed for longer than the slowest latency. An empty job queue would not do: retries never end, and a Node
- * turns not Ready without a job. Rejects if machines keep changing, as in a reboot loop.
+ * Resolves when no machine has changed for longer than the slowest latency, and rejects if machines keep changing, as in a reboot loop.
+ * Waiting for an empty job queue would not work: some jobs retry forever, and a Node becomes NotReady without any job.
  */
 export async function settle(simulation: Simulation, signal?: AbortSignal): Promise<void> {
   const { clock, latencies } = simulation;
-  // A boot that hangs for most of an hour counts as settled.
+  // Ignore the two very long boot timeouts, so that a hung boot counts as settled.
   const quietMs = Math.max(POLL_MS, ...Object.values({ ...latencies, bootPause: 0, bootTimeout: 0 }));
   const startedAt = monotonic(clock);
   const lastChanges = new Map<string, { readonly state: string; readonly at: number }>();

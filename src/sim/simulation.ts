@@ -36,7 +36,7 @@ export interface SimulationOptions {
   readonly state?: World;
   readonly latencies?: Partial<Latencies>;
   readonly faults?: FaultScript;
-  /** Content of images that no machine boots at first, by schematic id or by the name of the installer image. */
+  /** Additional images that machines can install or upgrade to, besides their boot media. Keyed by schematic id or installer image name. */
   readonly images?: World['images'];
   /** Looks up an image's content by reference when it is first pulled. */
   readonly imageSource?: ImageSource;
@@ -323,7 +323,7 @@ function isViewCurrent(view: MachineView, world: World): boolean {
   return machine === view.machine && cluster === view.cluster;
 }
 
-/** A config is checked twice, at its dry run and when it is applied; the result depends only on its text, version and mode. */
+/** Memoizes validation by config text, version and mode, because each config is validated for the dry run and again for the apply. */
 function rememberingVerdicts(validator: ConfigValidator): ConfigValidator {
   const verdicts = createMemo<Verdict>(MEMO_SIZE);
   return (text, context) =>

@@ -158,7 +158,7 @@ export function handoverMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 300 : 500;
 }
 
-/** The API starts before the install; up to 1.12 it starts after it, and a machine that installs does not answer. */
+/** Whether the API answers during an install. Up to 1.12, the API starts only after the install. */
 export function hasApiDuringInstall(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -168,7 +168,7 @@ export function maintenanceStartMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 1_500 : 1_300;
 }
 
-/** From joining as a learner to voter: 46 s, 17 s and 3 s were measured. */
+/** The time from joining etcd as a learner until promotion to voter. Measured: 46 s before 1.13, 17 s on 1.13, and 3 s on 1.14. */
 export function learnerPromotionMs(version: TalosVersion): number {
   if (isAtLeastMinor(version.text, '1.14')) return 3_000;
   return isAtLeastMinor(version.text, '1.13') ? 17_000 : 46_000;

@@ -23,7 +23,7 @@ export interface CredentialsPlace {
 }
 
 const PREFIX = 'ichor-credentials-';
-/** linux/magic.h */
+/** The file system type of tmpfs, from linux/magic.h. */
 const TMPFS = 0x01021994;
 
 export function writeCredentialsFile(

@@ -68,7 +68,7 @@ export function createFileJournal(directory: string): Journal {
   };
 }
 
-/** A service asks every few seconds. The start of a run never changes, so only files that are new since `before` are opened. */
+/** Lists a cluster's runs. This is polled every few seconds, so start times are reused from `before`, and only new files are opened. */
 async function listRuns(
   directory: string,
   cluster: string,

@@ -23,6 +23,9 @@ export interface Journal {
   append(cluster: string, record: JournalRecord): Promise<void>;
   /** Newest first. A store may drop old runs. */
   runs(cluster: string): Promise<readonly RunSummary[]>;
-  /** In order; empty for a run that is not known. A line that was cut off by a crash is left out. Rejects if a newer Ichor wrote any line. */
+  /**
+   * Returns a run's records in order, or none for an unknown run. Skips lines truncated by a crash, and rejects if a newer Ichor wrote any
+   * line.
+   */
   read(cluster: string, runId: string): Promise<readonly unknown[]>;
 }

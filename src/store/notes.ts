@@ -1,4 +1,4 @@
-/** Small texts that a run leaves for later runs. Both calls reject when the store fails: the caller knows whether it can do without. */
+/** Small notes that a run leaves for later runs. Reads and writes reject if the store fails, and the caller decides whether that is fatal. */
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fieldsOf } from '../base/record.ts';

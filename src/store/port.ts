@@ -10,11 +10,11 @@ export interface Store {
   /** True if other computers use the store too. A shared store may be temporarily unreachable. */
   readonly isShared: boolean;
   readonly locks: LockStore;
-  /** Runs, and the records of the boot servers. */
+  /** The journals of runs and of boot servers. */
   readonly journal: Journal;
   notes(cluster: string): Notes;
   readonly records: Records;
-  /** Joins the replicas that watch these clusters. Absent where a process watches alone. */
+  /** Joins the replicas that share the watching of these clusters. Absent if the store does not support replicas. */
   divide?(needs: DivisionOptions): Promise<Division>;
 }
 
@@ -29,7 +29,7 @@ export interface DivisionOptions {
   onProblem(why: string | undefined): void;
 }
 
-/** The share of one replica. The shares even out as replicas come and go. */
+/** The clusters assigned to one replica. They are rebalanced as replicas join and leave. */
 export interface Division {
   /** Updates the list of all clusters after the files have changed. */
   follow(clusters: readonly string[]): void;

@@ -5,7 +5,7 @@ import { isRecord } from '../base/record.ts';
 
 /** Values are JSON data; whoever reads one checks its shape. Both calls reject when the store cannot be reached. */
 export interface Records {
-  /** Undefined when there is none. */
+  /** Returns undefined if the record does not exist. */
   read(cluster: string, name: string): Promise<unknown>;
   /**
    * Stores and resolves with the result of `change`; undefined deletes the record. `change` is called again after a write conflict, so no
@@ -34,5 +34,5 @@ export function recordValue(text: string | undefined, name: string): unknown {
   }
   refuseNewerFormat(stored, name, 1);
   if (isRecord(stored) && 'value' in stored) return stored['value'];
-  throw new IchorError('invalid-input', `${name} is not an Ichor record`, { hint: 'Delete it.' });
+  throw new IchorError('invalid-input', `${name} is not an Ichor record`, { hint: 'Delete that record.' });
 }

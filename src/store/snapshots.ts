@@ -11,7 +11,7 @@ export interface SnapshotStore {
 export interface SnapshotOccasion {
   /** The run resumes an upgrade. Only the last such copy is kept, so that retries do not evict the copies from before the upgrade. */
   readonly isResumed?: boolean;
-  /** The nodes are about to lose this data, so the copy is never deleted, and deletes no other. */
+  /** True if the nodes are about to lose this data. Such a snapshot is never pruned, and saving it prunes no others. */
   readonly isBeforeRecovery?: boolean;
   /** Like `isBeforeRecovery`, for a rebuild or destroy. */
   readonly isBeforeWipe?: boolean;

@@ -123,7 +123,7 @@ describe('files', () => {
       locks.acquire('homelab', { pid: 1, host: 'here', since: 1, command: 'ichor apply' }),
     ).rejects.toMatchObject({
       message: expect.stringContaining(join(directory, 'homelab', 'lock')),
-      hint: 'If no other run is going on, delete it.',
+      hint: 'If no other run is active, delete the lock file.',
     });
   });
 

@@ -42,7 +42,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     '`secrets.sops.yaml`',
     'talsecret.sops.yaml',
     'none',
-    'The file must hold the same secrets.',
+    'The bundle at the new path must hold the same secrets.',
   ],
   scheduling: [
     'Allows workloads on control planes.',

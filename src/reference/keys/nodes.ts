@@ -56,14 +56,14 @@ export const NODE_KEYS: KeyEntries = {
     'none',
     '"00:23:24:00:00:01"',
     'varies',
-    'The MAC of another machine means that this machine replaces the node.',
+    'If you enter the MAC of a different machine, that machine replaces the current one.',
   ],
   'nodes.NAME.uuid': [
     'The SMBIOS UUID, which identifies the machine.',
     'none',
     '4c4c4544-0042-3510-8052-b4c04f4a3732',
     'varies',
-    'The UUID of another machine means that this machine replaces the node.',
+    'If you enter the UUID of a different machine, that machine replaces the current one.',
   ],
   'nodes.NAME.dnsName': [
     'The DNS name at which Ichor reaches the node. It is not written into the machine config.',
@@ -76,7 +76,7 @@ export const NODE_KEYS: KeyEntries = {
     'none',
     '"PC0X1234"',
     'varies',
-    'The serial number of another machine means that this machine replaces the node.',
+    'If you enter the serial number of a different machine, that machine replaces the current one.',
   ],
   'nodes.NAME.gateway': ['The default gateway of this node.', 'that of `network.gateway`', '10.0.5.1', 'network'],
   'nodes.NAME.nameservers': [

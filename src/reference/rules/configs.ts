@@ -41,7 +41,7 @@ export const CONFIG_RULES = {
   'etcd-args-differ': [
     'warning',
     'An etcd argument differs between control planes.',
-    'Set it in a patch that all of them get.',
+    'Set the argument in a patch that applies to all control planes.',
   ],
   'etcd-argument': ['error or warning', 'etcd does not start with this argument.', 'Correct or remove it.'],
   'eviction-incomplete': [
@@ -71,7 +71,7 @@ export const CONFIG_RULES = {
   ],
   'kubernetes-image-differs': [
     'warning',
-    'A patch pins a Kubernetes component to another version than `kubernetes`.',
+    'A patch pins a Kubernetes component to a version that differs from `kubernetes`.',
     'Make them equal.',
   ],
   'kubernetes-image-tag': [
@@ -94,7 +94,7 @@ export const CONFIG_RULES = {
   ],
   'newer-than-ichor': [
     'warning',
-    "The Talos release is newer than Ichor's tables, and they do not know or do not allow this setting. The node's dry run decides.",
+    "The Talos release is newer than Ichor's tables, which do not list or do not allow this setting. The node's dry run decides.",
     'Check the spelling against the documentation of that release, then accept the finding.',
   ],
   'patch-encrypted': [

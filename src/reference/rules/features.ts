@@ -84,7 +84,7 @@ export const FEATURE_RULES = {
   'kata-nested': [
     'notice',
     'Kata on a VM needs nested virtualization.',
-    'Enable it on the host, and use the CPU type `host`.',
+    'Enable nested virtualization on the host, and use the CPU type `host`.',
   ],
   'local-path-volume': [
     'error',
@@ -103,7 +103,7 @@ export const FEATURE_RULES = {
   ],
   'longhorn-raw-volume': ['error', "Longhorn's v2 engine needs a raw volume.", 'Declare one with `kind: raw`.'],
   'mirror-without-endpoint': ['warning', 'A registry mirror has no endpoint.', 'Add one.'],
-  'nebula-shared-identity': ['error', 'Several nodes would have one Nebula certificate.', 'Give each node its own.'],
+  'nebula-shared-identity': ['error', 'Several nodes would share one Nebula certificate.', 'Give each node its own.'],
   'netbird-identity-lost': [
     'warning',
     'On this Talos version, NetBird joins as a new peer at every boot.',
@@ -160,5 +160,5 @@ export const FEATURE_RULES = {
     'A feature names a volume that the node does not have.',
     'Fix the name, or declare the volume.',
   ],
-  'zerotier-shared-identity': ['error', 'Several nodes would have one ZeroTier identity.', 'Remove `identity`.'],
+  'zerotier-shared-identity': ['error', 'Several nodes would share one ZeroTier identity.', 'Remove `identity`.'],
 } as const satisfies RuleEntries;

@@ -46,7 +46,7 @@ export const FILE_RULES = {
   'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.'],
   'null-removes-nothing': [
     'warning',
-    'A key has no value, which removes the inherited value, but nothing is inherited.',
+    'An empty key removes an inherited value, but this key inherits nothing.',
     'Give it a value, or delete the key.',
   ],
   'other-file': [

@@ -12,7 +12,11 @@ export const IMAGE_RULES = {
     'Anyone who knows the schematic id can read a machine config in it.',
     'Use your own Image Factory, or send the config by the API.',
   ],
-  'embedded-config-too-new': ['error', 'An embedded machine config needs Talos 1.12.', 'Raise `talos`, or remove it.'],
+  'embedded-config-too-new': [
+    'error',
+    'An embedded machine config needs Talos 1.12.',
+    'Raise `talos`, or remove the embedded config.',
+  ],
   'extension-architecture': [
     'error',
     "The extension does not exist for the node's architecture.",
@@ -64,7 +68,7 @@ export const IMAGE_RULES = {
   'gtt-sizes-differ': ['warning', '`amdgpu.gttsize` and `ttm.pages_limit` name different sizes.', 'Make them equal.'],
   'hardware-arch': [
     'error',
-    'A hardware profile is for another CPU architecture than the node.',
+    'A hardware profile does not match the CPU architecture of the node.',
     'Correct `hardware` or `image.arch`.',
   ],
   'hardware-architecture': [
@@ -78,7 +82,7 @@ export const IMAGE_RULES = {
     'A VM has a hardware profile that belongs to its host.',
     'Remove it, unless the device is passed through.',
   ],
-  'hardware-without-extension': ['notice', 'The hardware profile has no extension to bring.', 'Nothing to do.'],
+  'hardware-without-extension': ['notice', 'The hardware profile adds no extension.', 'Nothing to do.'],
   'image-pinned': [
     'any',
     "The node has a fixed installer or schematic, so the file's extensions and kernel arguments are not built in.",
@@ -91,7 +95,7 @@ export const IMAGE_RULES = {
   ],
   'installer-tag-differs': [
     'error',
-    "The installer's tag names another Talos release than the node has in the file.",
+    "The installer's tag differs from the node's Talos version in the cluster file.",
     'Make them equal. Your own build may have a suffix, such as `-rpi5`.',
   ],
   'kernel-arg-enforced': ['error', 'A kernel argument removes or changes one that Talos needs to boot.', 'Remove it.'],
@@ -134,7 +138,7 @@ export const IMAGE_RULES = {
   ],
   'meta-layer': [
     'warning',
-    'An entry of the META network config has another layer than `platform`.',
+    'An entry of the META network config has a layer other than `platform`.',
     'Set `layer: platform`.',
   ],
   'meta-link-keeps-dhcp': [
@@ -154,7 +158,7 @@ export const IMAGE_RULES = {
   ],
   'meta-other-address': [
     'warning',
-    "META key 10 has another address than the node's. The node keeps both.",
+    "The address in META key 10 differs from the node's address. The node keeps both.",
     'Use the same address.',
   ],
   'meta-platform': ['error', 'META key 10 has no effect on this platform.', 'Remove it, or use `platform: metal`.'],
@@ -202,7 +206,7 @@ export const IMAGE_RULES = {
   ],
   'platform-mismatch': [
     'error or warning',
-    'The installer is for another platform than the node.',
+    'The installer does not match the platform of the node.',
     'Correct `platform` or the installer.',
   ],
   'secureboot-grub': ['error', 'Secure Boot needs systemd-boot, not GRUB.', 'Remove the bootloader setting.'],
@@ -219,7 +223,7 @@ export const IMAGE_RULES = {
   ],
   'talos-newer-than-catalogue': [
     'notice',
-    'The Talos version is newer than this Ichor knows. It uses the facts of the newest known minor.',
+    'The Talos version is newer than this Ichor knows. Ichor treats it like the newest minor that it knows.',
     'Update Ichor.',
   ],
   'talos-prerelease': ['warning', 'The Talos version is a pre-release.', 'Use a release for a cluster that matters.'],

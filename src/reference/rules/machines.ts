@@ -17,11 +17,11 @@ export const MACHINE_RULES = {
     'The BMC of a node controls a different machine.',
     'Correct its address under `power`.',
   ],
-  'power-unread': ['warning', 'The BMC or plug of a silent node cannot be read.', 'Run `ichor power status`.'],
+  'power-unread': ['warning', 'The BMC or plug of an unreachable node cannot be read.', 'Run `ichor power status`.'],
   'powered-off': ['warning', 'A node is powered off, and `apply` does not start it.', 'Run `ichor power on`.'],
   'balancer-backends': [
     'warning',
-    "The load balancer's backends are not the control planes of the file.",
+    "The load balancer's backends differ from the control planes in the cluster file.",
     'Update it with `ichor export balancer`.',
   ],
   'container-upgrade': [
@@ -155,23 +155,23 @@ export const MACHINE_RULES = {
   ],
   'other-cni': [
     'error',
-    'The cluster runs another CNI than the file names.',
-    'Name the one that runs. Ichor does not replace a CNI.',
+    'The cluster runs a different CNI from the one in the cluster file.',
+    'Set `network.cni` to the running CNI. Ichor does not replace a CNI.',
   ],
   'other-gitops': [
     'error',
-    'The cluster runs another GitOps tool than the file names.',
-    'Name the one that runs, or remove it first.',
+    'The cluster runs a different GitOps tool from the one in the cluster file.',
+    'Name the running tool under `gitops`, or uninstall that tool first.',
   ],
   'ranges-differ': [
     'error',
-    'A new node would join with other CIDRs or another DNS domain than the cluster has.',
+    'A new node would join with CIDRs or a DNS domain that differ from those of the cluster.',
     "Write the cluster's values under `network`.",
   ],
   'role-changed': [
     'error',
-    'A node runs with another role than the file says.',
-    'Restore the role, run `ichor reset`, then change it.',
+    'The role of a running node differs from its role in the cluster file.',
+    'Put the old role back in the cluster file, run `ichor reset`, then change the role.',
   ],
   'separate-etcds': [
     'error',
@@ -239,7 +239,7 @@ export const MACHINE_RULES = {
   ],
   'volume-on-other-disk': [
     'warning',
-    'A volume exists on another disk than its `disk` selects, and stays there.',
+    'A volume is on a disk that its `disk` selector does not match, and is not moved.',
     'Correct `disk`, or recreate the volume with `ichor wipe`.',
   ],
   'volume-not-encrypted': [

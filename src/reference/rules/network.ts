@@ -37,12 +37,12 @@ export const NETWORK_RULES = {
   'dual-stack': [
     'warning or notice',
     "The ranges, a node's addresses or `validSubnets` do not have the same IP families.",
-    'Give each both families, in the same order.',
+    'List both IP families in each setting, in the same order.',
   ],
   'duplicate-address': ['error', 'Two nodes or links have the same address.', 'Correct one.'],
   'endpoint-differs': [
     'warning',
-    'A patch gives a node another endpoint than the file.',
+    'A patch gives a node an endpoint that differs from `endpoint` in the cluster file.',
     'Remove the patch, unless you intend it.',
   ],
   'endpoint-form': ['error', '`endpoint` is not an HTTPS URL.', 'Write `https://HOST:6443`.'],
@@ -91,7 +91,7 @@ export const NETWORK_RULES = {
   'ipv6-only-servers': [
     'warning',
     'An IPv6-only node has only IPv4 name servers or time servers.',
-    'Name servers that have IPv6.',
+    'Use servers with IPv6 addresses.',
   ],
   'kube-proxy-replacement': [
     'error or warning',
@@ -111,7 +111,7 @@ export const NETWORK_RULES = {
   'kubespan-cni': [
     'warning',
     'KubeSpan and the CNI both route or encrypt the traffic of pods.',
-    'Leave it to one of them.',
+    'Let only KubeSpan or only the CNI handle pod traffic.',
   ],
   'kubespan-endpoints': [
     'warning',
@@ -120,7 +120,7 @@ export const NETWORK_RULES = {
   ],
   'kubespan-mtu': [
     'warning',
-    "Full packets do not fit into KubeSpan, or KubeSpan's do not fit on the link.",
+    "Full-size packets exceed KubeSpan's MTU, or KubeSpan's packets exceed the link's MTU.",
     'Lower the inner MTU. From Talos 1.14 on, flannel follows KubeSpan.',
   ],
   'kubespan-partial': ['warning', 'Only some nodes have KubeSpan.', 'Set `network.kubeSpan`.'],
@@ -167,7 +167,7 @@ export const NETWORK_RULES = {
   'no-kube-proxy': [
     'error or warning',
     'kube-proxy is off, and the CNI does not replace it.',
-    'Leave it on, or use Cilium.',
+    'Leave kube-proxy on, or use Cilium.',
   ],
   'other-node-address': [
     'warning',
@@ -216,7 +216,7 @@ export const NETWORK_RULES = {
   ],
   'services-family-first': [
     'error or warning',
-    "The first Service CIDR is in another IP family than the control plane's address.",
+    "The first Service CIDR and the control plane's address are in different IP families.",
     "List the control plane's family first.",
   ],
   'services-of-other-family': [

@@ -124,11 +124,11 @@ export const NODE_RULES = {
   'vm-not-made': [
     'notice',
     '`proxmox` has no `url`, so Ichor does not create the VM.',
-    'Set `proxmox.url` if it should.',
+    'Set `proxmox.url` if you want Ichor to create the VM.',
   ],
   'vm-one-host': [
     'warning',
-    'One Proxmox host carries so many control planes that etcd cannot do without it.',
+    'One Proxmox host runs so many control planes that etcd loses quorum if the host fails.',
     'Spread them with `proxmox.node`.',
   ],
   'vm-platform': [

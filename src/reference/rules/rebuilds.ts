@@ -4,16 +4,20 @@ import type { RuleEntries } from './rule-entry.ts';
 export const REBUILD_RULES = {
   'not-reinstalled': [
     'warning',
-    'Workloads run that a rebuild does not install again.',
+    'A rebuild does not reinstall some of the running workloads.',
     'Add them to the file or to Git.',
   ],
   'rebuild-continues': [
     'warning',
-    'A node has the mark of an unfinished rebuild, so this run only finishes that one.',
+    'A node has the mark of an unfinished rebuild, so this run only finishes that rebuild.',
     'To wipe the machines once more, add `--again`.',
   ],
   'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Name the CNI in `network.cni`.'],
-  'secrets-outlive': ['notice', 'The Secrets under `keep` are saved before the cluster ends.', 'Keep that file.'],
+  'secrets-outlive': [
+    'notice',
+    'The Secrets under `keep` are saved before the cluster ends.',
+    'Keep the file with the saved Secrets.',
+  ],
   'volumes-lost': [
     'warning',
     'The run erases the data of persistent volumes on the node.',

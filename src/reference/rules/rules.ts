@@ -80,7 +80,7 @@ export function byRule(rule: FixedRuleId): { readonly severity: Severity; readon
   return { severity: RULES.get(rule)?.severity as Severity, rule };
 }
 
-/** Undefined for a rule that `accept` can name. */
+/** Explains why a rule cannot be listed under `accept`; undefined if it can. */
 export function whyNotAcceptable({ severity, about }: Rule): string | undefined {
   if (severity === 'error') return 'it is an error';
   if (about === 'run') return 'it describes one run, and the next run may differ';

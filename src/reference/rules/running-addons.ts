@@ -9,7 +9,7 @@ export const RUNNING_ADDON_RULES = {
   ],
   'addon-immutable': [
     'error',
-    'A change of an add-on needs another value in an immutable field.',
+    'An add-on update would change an immutable field.',
     'Undo the change, or delete the object first.',
   ],
   'addon-not-compared': [
@@ -19,13 +19,13 @@ export const RUNNING_ADDON_RULES = {
   ],
   'addon-not-in-effect': [
     'warning or notice',
-    'A setting of an add-on has no effect: it has another owner, or its pods are replaced only by hand.',
+    'A setting of an add-on has no effect: the add-on has another owner, or its pods are replaced only by hand.',
     'Change it through its owner, pass `--confirm adopt:addon/NAME`, or delete the pods.',
   ],
   'addon-other-owner': [
     'notice',
     'An add-on belongs to Helm, Flux, Argo CD or somebody else.',
-    'Leave it so, or take it with `--confirm adopt:addon/NAME`.',
+    'Leave the add-on with its owner, or take it over with `--confirm adopt:addon/NAME`.',
   ],
   'addon-skips-minor': [
     'error',
@@ -35,6 +35,6 @@ export const RUNNING_ADDON_RULES = {
   'leftover-addon': [
     'warning or notice',
     'The cluster has an add-on that the file no longer names.',
-    'Name it again, or remove it with `--confirm remove:addon/NAME`.',
+    'Put the add-on back in the cluster file, or remove it with `--confirm remove:addon/NAME`.',
   ],
 } as const satisfies RuleEntries;

@@ -5,7 +5,7 @@ import { RUNNING_ADDON_RULES } from './running-addons.ts';
 export const RUN_RULES = {
   'backup-differs': [
     'warning',
-    'The backup has other Nodes or another cluster name than the file.',
+    'The Nodes or the cluster name in the backup differ from the cluster file.',
     'Check that it is the right backup. `ichor remove` deletes Nodes that are gone.',
   ],
   'restore-leaves-out': [
@@ -88,7 +88,7 @@ export const RUN_RULES = {
   'not-in-effect': [
     'warning',
     'A key of the file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
-    'Do what the message names, or write what the node has into the file.',
+    'Make the change that the finding names, or write the current value into the cluster file.',
   ],
   'effect-unread': ['warning', 'Ichor could not read whether a setting has taken effect.', 'Run the command again.'],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
@@ -170,7 +170,7 @@ export const RUN_RULES = {
   'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.'],
   'bundle-outdated': [
     'error',
-    'The nodes use other secrets than those in the bundle, so no config is sent.',
+    'The secrets on the nodes differ from those in the bundle, so no config is sent.',
     'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',
   ],
   'bundle-outdated-unused': [
@@ -191,7 +191,7 @@ export const RUN_RULES = {
   'not-rotated': [
     'warning',
     '`ichor rotate all` leaves out a secret that this cluster cannot rotate.',
-    'Follow its hint, then rotate that secret.',
+    'Follow the hint of the finding, then rotate that secret.',
   ],
   'etcd-kept-alone': [
     'warning',
@@ -211,7 +211,7 @@ export const RUN_RULES = {
   'etcd-too-old': [
     'error',
     'A new control plane would get an etcd that cannot join the newer one of the cluster.',
-    'Give it the Talos version of the others.',
+    'Give the new control plane the same Talos version as the others.',
   ],
   'etcd-without-majority': [
     'warning',
@@ -285,7 +285,7 @@ export const RUN_RULES = {
   'kubespan-stale-peer': [
     'warning',
     'The node is wiped without a reset. KubeSpan may route to its former identity for up to 30 minutes.',
-    'Wait until the discovery service has forgotten it.',
+    'Wait until the old identity has expired from the discovery service.',
   ],
   'medium-halts': [
     'warning',
@@ -304,7 +304,7 @@ export const RUN_RULES = {
   ],
   renumbered: [
     'error',
-    'A node has another address than the file says, and cannot be moved now.',
+    'The address of a node differs from the cluster file, and cannot be changed now.',
     'Fix what the finding names, or restore the address.',
   ],
   'renumbering-unseen': [
@@ -314,7 +314,7 @@ export const RUN_RULES = {
   ],
   'reservation-differs': [
     'warning',
-    'The DHCP server gave a node another address than the file reserves.',
+    'The DHCP server gave a node a different address from the one that the cluster file reserves.',
     'Fix the reservation, and restart the machine.',
   ],
   'stays-on': [
@@ -375,5 +375,5 @@ export const RUN_RULES = {
     'Include the earlier wave.',
   ],
   'would-be-refused': ['warning', 'The run would be refused in its present form.', "Follow the finding's hint."],
-  'would-wait': ['any', 'The run would wait before it starts a step.', 'The finding says for what.'],
+  'would-wait': ['any', 'The run would wait before it starts a step.', 'The finding says what the run would wait for.'],
 } as const satisfies RuleEntries;

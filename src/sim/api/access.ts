@@ -9,7 +9,7 @@ const OPERATOR = ['os:admin', 'os:operator'];
 const READER = ['os:admin', 'os:operator', 'os:reader'];
 const BACKUP = ['os:etcd:backup'];
 
-/** Methods that are not open to every reader. */
+/** The roles that each method requires. Methods not listed here are open to readers. */
 const ACCESS: Readonly<Record<string, readonly string[]>> = {
   ApplyConfiguration: ADMIN,
   Bootstrap: ADMIN,

@@ -49,7 +49,7 @@ export class ResourceStores {
   }
 }
 
-/** Streams that are open over the maintenance API: they delay the switch to the secured one. */
+/** Counts the open streams on each machine's maintenance API. Open streams delay the switch to the secured API. */
 export class StreamCount {
   readonly #open = new Map<string, number>();
 

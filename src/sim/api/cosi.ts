@@ -175,7 +175,7 @@ interface Bookkeeping {
   readonly id?: string;
 }
 
-/** Events about the watch itself: a resource without a spec, made at this moment. */
+/** Builds an event about the watch itself, such as a bookmark. Its resource has no spec and carries the current time. */
 function bookkeeping(call: Call, request: WatchRequest, { eventType, bookmark, id = '' }: Bookkeeping): EventInit {
   const now = timestampFromMs(call.view().now);
   const { namespace, type } = request;

@@ -188,7 +188,7 @@ export async function forfeit(call: Call): Promise<{ member?: string }> {
   return next.name === '' ? {} : { member: next.name };
 }
 
-/** The member's own database, which it sends without asking the others. */
+/** Streams the member's local database, which needs no quorum. */
 export async function* snapshot(call: Call): AsyncGenerator<{ bytes: Uint8Array }> {
   const { cluster } = await requireEtcd(call, 'etcd snapshot');
   const given = call.simulation.etcdSnapshot?.();

@@ -163,7 +163,7 @@ function startedServices(view: RunningView): readonly string[] {
 export interface PodContainer {
   readonly name: string;
   readonly pod: string;
-  /** As `talosctl containers -k` lists it: pod, name and the beginning of the container's own id. */
+  /** The id as `talosctl containers -k` prints it: pod, container name and a prefix of the container id. */
   readonly id: string;
   /** The last error message, if the container has exited. */
   readonly problem?: string | undefined;
@@ -186,12 +186,12 @@ export function runningPods({ run, network }: RunningView): readonly PodContaine
     });
 }
 
-/** The last part of an id may be left out. */
+/** Matches a container id, with or without its trailing segments. */
 function isContainer({ id }: PodContainer, wanted: string): boolean {
   return id === wanted || id.startsWith(`${wanted}:`);
 }
 
-/** Service logs are their notes; machined's log is the event history. */
+/** Streams a log. A service's log is built from its state changes, and machined's log from the event history. */
 export async function* logs(call: Call, request: LogsRequest): AsyncGenerator<{ bytes: Uint8Array }> {
   const view = call.view();
   if (request.namespace === '') {

@@ -83,7 +83,7 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
     throw new ConnectError(`blockdevice "${device}" is read-only`, Code.FailedPrecondition);
   if (target.disk.cdrom === true)
     throw new ConnectError(`blockdevice "${device}" is a CD-ROM`, Code.FailedPrecondition);
-  // Without a config Talos knows no other volumes (GetEphemeralVolumeTransformer).
+  // In maintenance mode, Talos knows only the STATE and META volumes (GetEphemeralVolumeTransformer).
   const known = volumeViews(machine).filter(
     ({ id }) => machine.run?.stage !== 'maintenance' || id === 'STATE' || id === 'META',
   );

@@ -30,7 +30,7 @@ export function watchEventLoop(): EventLoopWatch {
   /** File I/O runs on other threads and produces no event until it completes, so poll for it. */
   const waitForRequests = async (): Promise<boolean> => {
     const startedAt = monotonic(wallClock);
-    // Counting takes long in a process with many sockets.
+    // Count as rarely as possible, because counting requests is slow in a process with many sockets.
     let open = countRequests();
     ignored = Math.min(ignored, open);
     if (open === ignored) return false;

@@ -128,7 +128,7 @@ class PacedTime implements PacedClock {
     for (;;) {
       await this.watch.settle();
       const states = await Promise.all([...this.#followers].map((follower) => follower.ask(this.#now)));
-      // Work of a follower may have reached this process, and the other way round.
+      // Check again for activity, because a follower's work may have caused new work in this process, or the reverse.
       const wasBusy = states.length > 0 && (await this.watch.settle());
       if (wasBusy || states.some((state) => state.wasBusy)) continue;
       const due = [this.#timers.next()?.at, ...states.map(({ next }) => next)].filter((at) => at !== undefined);

@@ -82,7 +82,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   return request.method === 'GET' ? answerRead(moment, url) : answerWrite(simulation, machine, request, url);
 }
 
-/** With the alarm NOSPACE etcd still reads and deletes. A pod is marked before it is deleted, which is a write. */
+/** Whether etcd's NOSPACE alarm blocks the request. Reads and deletes still work, except that deleting a pod starts with a write. */
 function needsSpace(method: string, url: URL): boolean {
   if (method === 'GET' || url.searchParams.has('dryRun')) return false;
   return method !== 'DELETE' || url.pathname.includes('/pods/');

@@ -1,7 +1,7 @@
 /** Reads the identity from a Kubernetes client certificate. */
 import { X509Certificate } from 'node:crypto';
 
-/** One caller makes thousands of requests with the same certificate. */
+/** Caches the last result, because a caller sends thousands of requests with the same certificate. */
 let last: { readonly pem: string; readonly groups: readonly string[] } | undefined;
 
 /** The groups, Kubernetes' name for the organizations of a client certificate. */

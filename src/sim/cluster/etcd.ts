@@ -68,7 +68,7 @@ export function bootstrapEtcd(etcd: EtcdCluster, member: EtcdMember): EtcdCluste
   return withStorage({ generation, members: [member], leader: member.id, raftTerm: 2, raftIndex: 8 });
 }
 
-/** `etcd leave` and a graceful reset try again only after this refusal (internal/pkg/etcd/etcd.go LeaveCluster). */
+/** The only etcd error after which `etcd leave` and a graceful reset retry (internal/pkg/etcd/etcd.go LeaveCluster). */
 export const UNHEALTHY = 'etcdserver: unhealthy cluster';
 export const LEAVE_TIMEOUT_MS = 5 * 60_000;
 
@@ -164,7 +164,7 @@ export function takesWrites(etcd: EtcdCluster): boolean {
   return hasQuorum(etcd) && (etcd.noSpace ?? []).length + (etcd.corrupt ?? []).length === 0;
 }
 
-/** A member raises NOSPACE at a write that would exceed its quota, and Kubernetes writes all the time. */
+/** Raises NOSPACE for each member over its quota. Real etcd does so at the next write, and Kubernetes writes constantly. */
 export function raiseAlarms(etcd: EtcdCluster): EtcdCluster {
   const { noSpace = [] } = etcd;
   const over = etcd.members.filter(

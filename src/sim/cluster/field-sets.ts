@@ -8,7 +8,7 @@ import type { Tree } from '../machine/tree.ts';
 /** `["f:spec","f:containers","k:{\"name\":\"web\"}","f:image"]` as JSON. */
 export type FieldPath = string;
 
-/** The keys that distinguish the items of a list, by the list's name and a key that its items must have. */
+/** The merge keys that identify a list's items, by list name. A list may have several candidate sets of keys. */
 const LIST_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   containers: [['name']],
   initContainers: [['name']],
@@ -121,7 +121,7 @@ function without(value: unknown, [part, ...rest]: readonly string[]): unknown {
   return isGone ? others : { ...value, [part.slice(2)]: left };
 }
 
-/** `.spec.replicas`, `.spec.containers[name="web"].image` */
+/** Formats a field path, such as `.spec.replicas` or `.spec.containers[name="web"].image`. */
 export function fieldText(field: FieldPath): string {
   return partsOf(field)
     .map((part) => {

@@ -11,7 +11,7 @@ const SYNC_MS = 30_000;
 export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
   const isSynced = moment.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
-  // Both tools handle a request to sync at once.
+  // Argo CD and Flux both handle a sync request immediately.
   const { 'argocd.argoproj.io/refresh': _, ...annotations } = treeAt(object, 'metadata', 'annotations');
   const lastHandledReconcileAt = annotations['reconcile.fluxcd.io/requestedAt'];
   if (kind === 'Application')
@@ -48,7 +48,7 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot
   };
 }
 
-/** No name below `.invalid` exists (RFC 6761). */
+/** The error from fetching the repository, if any. Hosts under `.invalid` never resolve (RFC 6761). */
 function fetchFailure(repository: KubernetesObject, moment: ClusterSnapshot): string | undefined {
   const url = textAt(repository, 'spec', 'url') ?? '';
   const secret = named(moment, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));

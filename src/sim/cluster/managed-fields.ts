@@ -55,7 +55,7 @@ export function applied(live: Tree | undefined, sent: Tree, writer: Writer, forc
   );
   if (conflicts.length > 0 && !force) return { conflicts };
   const left = others.map((entry) => ({ ...entry, fields: entry.fields.filter((field) => !changed.includes(field)) }));
-  // A map that was applied empty stays when it gets entries.
+  // Do not prune a map that was previously applied empty and now has entries.
   const isFilled = (field: FieldPath): boolean =>
     [...fields].some((other) => other.startsWith(`${field.slice(0, -1)},`));
   const dropped = (own?.fields ?? []).filter(

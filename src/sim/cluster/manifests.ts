@@ -62,7 +62,7 @@ function pathOf(object: Tree): (ObjectPath & { readonly name: string }) | undefi
   };
 }
 
-/** `kube-system_kube-proxy_apps_DaemonSet` */
+/** The object's key in Talos' inventory, such as `kube-system_kube-proxy_apps_DaemonSet`. */
 function inventoryKey(object: Tree, { kind, name = '', namespace = '' }: ObjectPath): string {
   const [group = '', version] = kind.apiVersion.split('/');
   return [namespace, name.replaceAll(':', '__'), version === undefined ? '' : group, textAt(object, 'kind')].join('_');

@@ -52,7 +52,7 @@ export function editNode(
   return true;
 }
 
-/** A running kubelet does not create its Node a second time; it has to be restarted for that. */
+/** Deletes a Node. Its kubelet registers the Node again only after a restart. */
 export function removeNode(turn: Turn, name: string, uid: string | undefined): 'removed' | 'absent' | 'other' {
   const cluster = clusterOf(turn);
   const node = cluster?.kubernetes.nodes[name];

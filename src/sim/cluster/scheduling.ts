@@ -59,7 +59,7 @@ function isTolerated(pod: Tree, taint: KubernetesNode['taints'][number]): boolea
   });
 }
 
-/** The DaemonSet by which a provisioner mounts volumes. */
+/** The name of each CSI provisioner's node plugin DaemonSet. */
 const NODE_PLUGINS: Readonly<Record<string, string>> = {
   'driver.longhorn.io': 'longhorn-manager',
   'csi.proxmox.sinextra.dev': 'proxmox-csi-plugin-node',

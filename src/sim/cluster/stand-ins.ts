@@ -185,7 +185,7 @@ function daemonSet(name: string, namespace: string, spec: object = {}): unknown 
   };
 }
 
-/** As in the real chart, a value changes the ConfigMap and restarts no agent. */
+/** The Cilium stand-in. As in the real chart, changing a value updates the ConfigMap but does not restart the agents. */
 function cilium(namespace: string, values: Tree): readonly unknown[] {
   const metadata = { name: 'cilium-config', namespace };
   const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value)]));

@@ -256,7 +256,10 @@ function daemonPodsOf(moment: ClusterSnapshot, set: KubernetesObject): readonly 
     );
 }
 
-/** Proxmox' node plugin exits where it finds no topology labels (proxmox-csi-plugin cmd/node/main.go). */
+/**
+ * Whether the DaemonSet's pod crashes on this node. The Proxmox CSI plugin exits if the node has no topology labels (proxmox-csi-plugin
+ * cmd/node/main.go).
+ */
 function exitsOn(daemonSet: string, { labels }: KubernetesNode): boolean {
   return daemonSet === 'proxmox-csi-plugin-node' && labels['topology.kubernetes.io/zone'] === undefined;
 }

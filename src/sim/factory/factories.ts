@@ -8,7 +8,7 @@ import type { ImageContent, PulledImage } from '../machine/turn.ts';
 import { createSimFactory, type SimFactory } from './factory.ts';
 
 export interface SimFactories {
-  /** `factory.talos.dev`, `10.0.4.2:8080` */
+  /** Returns the factory at a host, such as `factory.talos.dev` or `10.0.4.2:8080`. */
   at(host: string): SimFactory;
   /** Resolves an image reference. Every image outside a factory exists. */
   pull(reference: string): PulledImage;

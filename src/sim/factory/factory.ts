@@ -28,7 +28,7 @@ export interface SimFactoryOptions {
   readonly clock: Clock;
   /** The Talos versions on offer, with a leading `v`. `every` also accepts future releases. */
   readonly versions?: readonly string[] | 'every';
-  /** False: a private factory with its own extensions, to which nothing was submitted yet. */
+  /** False for a private factory, which has its own extensions and starts with no schematics. */
   readonly isPublic?: boolean;
   /** How long the first request for an image takes to build it, in the clock's time; 0 by default. */
   readonly coldBuildMs?: number;
@@ -230,7 +230,7 @@ function checksumLine(wanted: AssetRequest): string {
   return `${createHash('sha256').update(contentOf(wanted)).digest('hex')}  ${wanted.file}\n`;
 }
 
-/** The factory builds an installer when its manifest is asked for; it refuses in plain text here, too. */
+/** Serves an installer image, which is built when its manifest is requested. Errors are plain text, as on the factory's other routes. */
 function serveInstaller(state: State, registry: InstallerRegistry, context: Context): Response {
   const name = installerOf(context.req.path);
   if (name === undefined) return context.text('404 page not found\n', 404);

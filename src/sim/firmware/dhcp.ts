@@ -13,7 +13,7 @@ export interface DhcpClientRequest extends Hardware {
   readonly xid: number;
   /** The offer to accept with a DHCPREQUEST. If absent, the message is a DHCPDISCOVER. */
   readonly accepts?: { readonly address: string; readonly server: string };
-  /** iPXE asks once more after the firmware has loaded it. */
+  /** True if the request comes from iPXE, which repeats DHCP after the firmware has loaded it. */
   readonly isIpxe: boolean;
 }
 

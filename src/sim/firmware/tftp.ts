@@ -65,7 +65,7 @@ async function ask<T>(
     ]);
   } finally {
     ending.abort();
-    // The last packet has to leave first.
+    // Defer the close so that the last packet is sent first.
     setImmediate(() => socket.close());
   }
 }

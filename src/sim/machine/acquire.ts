@@ -46,7 +46,7 @@ export function takeDownloaded(turn: Turn, text: string, validator: ConfigValida
   return undefined;
 }
 
-/** Only arguments that a boot server added count: those of a schematic may name servers that are not simulated. */
+/** The kernel arguments that a boot server added. A schematic's arguments are ignored, because they may name servers that are not simulated. */
 export function commandLineOf(turn: Turn): readonly string[] {
   const { source, commandLine } = runOf(turn);
   return source === 'media' ? (commandLine ?? machineOf(turn).definition.commandLine ?? []) : [];

@@ -82,7 +82,7 @@ export function hastenHandover(turn: Turn): void {
   if (due > soonest) startJob(turn, 'secure-api', handoverMs(run.version));
 }
 
-/** The API answers with the certificate of the config's own authority. A worker has to fetch it from a control plane's trustd first. */
+/** Starts the secured API with a certificate from the config's CA. A worker must first get that certificate from a control plane's trustd. */
 export function secureApi(turn: Turn): void {
   const { config } = runOf(turn);
   if (config === undefined) return;

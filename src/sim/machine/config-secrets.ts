@@ -11,7 +11,7 @@ export interface KubernetesSecrets {
   /** The private key that signs, then further public keys. */
   readonly serviceAccountKeys: readonly string[];
   readonly bootstrapToken: string | undefined;
-  /** `secretbox:key2:DIGEST`. The first one encrypts. */
+  /** Secret encryption keys, in the form `secretbox:key2:DIGEST`. The first key encrypts new writes. */
   readonly encryptionKeys: readonly string[];
 }
 

@@ -48,7 +48,7 @@ export interface ComponentImages {
 }
 
 export interface ConfigFacts extends DesiredComponents {
-  /** False for a config of documents only: not enough to leave maintenance. */
+  /** False if the config has only auxiliary documents, which is not enough to leave maintenance mode. */
   readonly isComplete: boolean;
   readonly documents: readonly Tree[];
   readonly role: 'controlplane' | 'worker';

@@ -12,7 +12,10 @@ export interface DefaultRoute {
 
 export const DEFAULT_METRIC = 1024;
 
-/** Talos adds routes exclusively, and the platform's come first. So a config cannot add another gateway with the same metric. */
+/**
+ * The routes that the kernel accepts. Talos adds platform routes first and never replaces a route, so a config's gateway with the same metric
+ * is dropped.
+ */
 export function acceptedRoutes(wanted: readonly DefaultRoute[]): readonly DefaultRoute[] {
   return wanted.filter(
     (route) =>

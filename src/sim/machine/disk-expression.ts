@@ -19,7 +19,7 @@ export function evaluateDiskExpression(
   });
 }
 
-/** `volume` has the fields of DiscoveredVolumes; `disk` is the one that it is on. */
+/** Evaluates a CEL volume selector. `volume` has the fields of DiscoveredVolumes, and `disk` is the disk that holds the volume. */
 export function evaluateVolumeExpression(
   expression: string,
   { disk, partition }: { readonly disk: DiskDefinition; readonly partition: Partition },

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { DEFAULT_QUOTA_BYTES, memberOf, raiseAlarms, updateMember } from '../cluster/etcd.ts';
 import { clusterOf, runOf, updateCluster, type Turn } from './turn.ts';
 
-/** etcd reads its arguments only when it starts. */
+/** Updates the member's quota. A new value applies only when etcd starts, since etcd reads its arguments once. */
 export function followQuota(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);

@@ -310,7 +310,7 @@ export function enableDowngrade(turn: Turn): void {
     updateCluster(turn, { ...cluster, etcd: { ...cluster.etcd, storage: 'downgraded' } });
 }
 
-/** Leaves, stops and stays down until a reboot; the data directory is gone. */
+/** Leaves the etcd cluster and deletes the data directory. etcd stays stopped until a reboot. */
 export function leaveEtcdCluster(turn: Turn): void {
   dropMember(turn);
   updateRun(turn, { etcd: 'left', etcdDirectory: false });

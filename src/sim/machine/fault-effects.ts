@@ -93,7 +93,7 @@ function heal(turn: Turn): void {
   bumpApi(turn);
 }
 
-/** Both entries boot the installed system, which wipes and boots once more (imager.go). */
+/** Runs a reset entry of the boot menu: the installed system boots, wipes, and reboots (imager.go). */
 function bootEntry(turn: Turn, entry: 'reset' | 'reset-maintenance'): void {
   if (entry === 'reset') wipeSystemDisk(turn);
   else wipePartitions(turn, ['EPHEMERAL', 'STATE'], dropsWipedPartitions(installedVersion(turn)));

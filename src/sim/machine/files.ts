@@ -103,7 +103,7 @@ const FOLDERS: readonly string[] = [
   '/system',
 ];
 
-/** All folders. etcd's exist once EPHEMERAL is mounted and etcd has started on it. */
+/** All folders on the machine. The etcd folders exist only after EPHEMERAL is mounted and etcd has started. */
 export function foldersOf(view: RunningView): readonly string[] {
   const isMounted = view.run.services['cri']?.state === 'Running';
   const own = isMounted && view.run.etcdDirectory ? ['/var/lib/etcd', '/var/lib/etcd/member'] : [];

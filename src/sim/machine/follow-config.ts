@@ -110,7 +110,7 @@ function imageOf(facts: ConfigFacts, part: string): string | undefined {
   return component === undefined ? undefined : componentImage(facts, component);
 }
 
-/** An argument wins over the kubelet's config file. */
+/** The kubelet's pod limit. The `max-pods` argument overrides the config file. */
 function maxPodsOf({ kubelet: { extraArgs, rest } }: ConfigFacts): string {
   const written = at(rest, 'extraConfig', 'maxPods') ?? at(rest, 'config', 'maxPods');
   return extraArgs['max-pods'] ?? String(typeof written === 'number' && written > 0 ? written : 110);

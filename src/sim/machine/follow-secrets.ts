@@ -71,8 +71,8 @@ export function followSecrets(turn: Turn): void {
 }
 
 /**
- * etcd keeps the CA that it started with, but Talos rewrites the certificates at once (etcd/pki.go). So a member works only while its config
- * and most running members have that same CA.
+ * etcd keeps the CA that it started with, but Talos rewrites the certificates at once (etcd/pki.go). A member therefore works only while its
+ * startup CA matches both its config and the CA of most running members.
  */
 function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
@@ -88,7 +88,10 @@ function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
     updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isUp: !isShutOut, isShutOut }) });
 }
 
-/** Talos deletes a kubelet's certificate when its CA is no longer accepted. It then needs the bootstrap token (k8s/kubelet_service.go). */
+/**
+ * Talos deletes a kubelet's certificate when the issuing CA is no longer accepted. The kubelet then needs the bootstrap token to get a new one
+ * (k8s/kubelet_service.go).
+ */
 function followKubeletCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
   if (cluster === undefined || kubelet === 'down') return;

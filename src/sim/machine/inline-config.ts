@@ -14,7 +14,7 @@ const MAGIC = 0xfd2fb528;
 const DICTIONARY_BYTES = [0, 1, 2, 4];
 const SIZE_BYTES = [0, 2, 4, 8];
 
-/** Blocks that are compressed need the decoder that Node has since 22.15. */
+/** Decodes a Zstandard frame. Compressed blocks need Node's built-in decoder (22.15 or later). */
 function readFrame(frame: Buffer): Buffer {
   if (frame.length < 6 || frame.readUInt32LE(0) !== MAGIC) throw new Error('it is not compressed with Zstandard');
   const descriptor = frame.readUInt8(4);

@@ -80,8 +80,8 @@ export function whyUpgradeFails(turn: Turn, image: BootImage): string | undefine
 }
 
 /**
- * The default boot entry becomes the fallback, and the other one is overwritten: after a second upgrade in one boot, the running version
- * is gone. machined does not see the installer's mark in META before the next boot.
+ * Writes the new boot entry over the non-default one, and makes the old default the fallback. Two upgrades without a reboot therefore
+ * overwrite the running version. machined sees the installer's marker in META only after the next boot.
  */
 export function writeBootEntry(turn: Turn, current: BootImage): void {
   const { installation } = machineOf(turn);
@@ -118,7 +118,10 @@ function runInstaller(turn: Turn, wish: DesiredInstall, disk: string): void {
   else startJob(turn, 'install-failed', installerPull);
 }
 
-/** Six attempts at an image that the registry does not have, with 0, 5, 15, 35 and 75 s between them (internal/pkg/containers/image, go-retry). */
+/**
+ * How long Talos retries pulling a missing image: six attempts, with 0, 5, 15, 35 and 75 s between them (internal/pkg/containers/image,
+ * go-retry).
+ */
 const NOT_FOUND_MS = 130_000;
 
 /** containerd's error text if the image is missing (recordings 07: ImagePull of an image that does not exist). */
@@ -147,7 +150,7 @@ const CONTROLLER_RESTART_MS = 30_000;
 /** How long the API still answers after a sequence failed: seen on a 1.13.9. */
 const API_AFTER_FAILURE_MS = 4_000;
 
-/** machined ends its services, waits and reboots; nothing was written, so the next boot is in maintenance again. */
+/** Fails the install: machined stops its services, waits and reboots. Nothing was written to disk, so the machine returns to maintenance mode. */
 function failInstall(turn: Turn, reason: string): void {
   const message = `sequence failed: error running phase 2 in install sequence: task 1/1: failed, ${reason}`;
   emit(turn, { kind: 'sequence', sequence: 'install', action: 'noop', error: { code: 'fatal', message } });

@@ -34,7 +34,7 @@ export interface EffectiveLink extends Attachment {
   readonly definition?: LinkDefinition;
   readonly master?: string;
   readonly runsDhcp: boolean;
-  /** The shared addresses that the link takes when its node is elected. */
+  /** The VIPs that are assigned to this link when its node wins the election. */
   readonly vips: readonly string[];
 }
 

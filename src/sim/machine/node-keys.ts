@@ -4,7 +4,10 @@ import type { NodeKeys } from '../cluster/node-keys.ts';
 import type { Run } from './state.ts';
 import { logLine, runOf, type Turn } from './turn.ts';
 
-/** NodeLabelSpecs, NodeAnnotationSpecs and NodeTaintSpecs. A worker may not change its taints: they came with its registration. */
+/**
+ * The contents of NodeLabelSpecs, NodeAnnotationSpecs and NodeTaintSpecs. A worker's taints are set at registration, and the worker cannot
+ * change them later.
+ */
 export function nodeKeysOf(run: Run): NodeKeys {
   const { labels = {}, annotations = {}, taints = [], role } = run.config?.facts ?? {};
   return {

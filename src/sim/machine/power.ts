@@ -1,4 +1,4 @@
-/** Power, firmware, kernel: everything before machined has read a config, and the end of a run. */
+/** Simulates power, firmware and kernel: the boot up to the point where machined reads a config, and the power-off. */
 import { compareVersions } from '../../catalog/version.ts';
 import type { BootImage, BootSource, InitialAddress } from '../definition.ts';
 import { parseTalosVersion, skipsKexecOnArm } from '../versions.ts';
@@ -70,7 +70,7 @@ function canKexec(turn: Turn): boolean {
   return definition.canKexec !== false && !isSkipped && !isRefused;
 }
 
-/** The effects on the other machines when a machine is gone. */
+/** Marks the machine as down in its cluster, and discards its runtime state. */
 function goDown(turn: Turn): void {
   withdraw(turn);
   if (machineOf(turn).run !== undefined) endRun(turn);
@@ -211,7 +211,7 @@ function halts(
   { source, image, commandLine = image.kernelArgs }: BootChoice,
 ): boolean {
   const isTold = commandLine?.some((argument) => /^talos\.halt_if_installed=(?:1|true)$/.test(argument)) === true;
-  // Every ISO has the argument, unless its schematic removes it.
+  // Every ISO sets `talos.halt_if_installed`, unless its schematic removes that argument.
   const isIso = image === definition.media && definition.platform !== 'container' && !isHaltRemoved(commandLine ?? []);
   return installation !== undefined && source === 'media' && (isTold || isIso);
 }
@@ -227,7 +227,7 @@ export function loadStoredConfig(turn: Turn): void {
   const config = machineOf(turn).installation?.config;
   if (config === undefined) return;
   const { version } = runOf(turn);
-  // Only after a downgrade can Talos meet a document that it does not know.
+  // Check for unknown document kinds only after a downgrade, since they cannot occur otherwise.
   const isOlder = compareVersions(version.text, machineOf(turn).installation?.previous?.talos ?? version.text) < 0;
   const error = isOlder ? findLoadError(readDocumentsWithLines(config), version) : undefined;
   if (error === undefined) activateConfig(turn, config);

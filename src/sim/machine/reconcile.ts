@@ -131,7 +131,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   )
     startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
   followPeerAddress(turn);
-  // kube-apiserver uses the etcd beside it (siderolabs/talos k8s/control_plane_static_pod.go).
+  // Wait for the local etcd member, which kube-apiserver connects to (siderolabs/talos k8s/control_plane_static_pod.go).
   if (!isHealthy(turn, 'etcd') || run.kubelet !== 'healthy') return;
   const pods: readonly (readonly [Component, number])[] = [
     // kube-apiserver has no probe, so its pod is Ready as soon as the process runs.
@@ -181,7 +181,7 @@ export function apiServerReady(turn: Turn): void {
     kubernetes: {
       ...kubernetes,
       manifestsAppliedAt: kubernetes.manifestsAppliedAt ?? turn.now,
-      // The CNI is a manifest of the control planes; the CNI setting in a worker's config does not matter.
+      // The control planes install the CNI from their manifests, so the CNI setting in a worker's config is ignored.
       ...(runOf(turn).config?.facts.cni === 'none' ? {} : { cniInstalledAt: kubernetes.cniInstalledAt ?? turn.now }),
     },
   });

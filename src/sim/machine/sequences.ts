@@ -1,6 +1,6 @@
 /**
- * Reboot, shutdown, reset and upgrade as sequences of phases with their events, which may take over one another (recordings 14; machined's
- * Sequence.CanTakeOver). Until its pods are drained a node works as before.
+ * Runs reboot, shutdown, reset and upgrade as sequences of phases that emit events. One sequence can preempt another (recordings 14;
+ * machined's Sequence.CanTakeOver). A node works normally until its pods are drained.
  */
 import { dropsWipedPartitions, hasPreShutdownPhase } from '../versions.ts';
 import { LEAVE_TIMEOUT_MS, UNHEALTHY } from '../cluster/etcd.ts';
@@ -109,7 +109,7 @@ function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
   startJob(turn, 'kexec', AFTER_WRITING_MS);
 }
 
-/** The API still answers when the installer is done: the next kernel is loaded before apid ends. */
+/** How long the API stays up after the installer finishes. Talos loads the next kernel before it stops apid. */
 const AFTER_WRITING_MS = 1_000;
 
 /** Fails the reset because etcd refused to remove the member. The pods are already stopped. */
@@ -224,7 +224,7 @@ function stopNode(turn: Turn): void {
   stopServices(turn);
   const runsInstaller = name === 'upgrade' && options.upgrade?.stage !== true;
   if (name === 'reboot' ? options.powerCycle !== true : name === 'upgrade' && !runsInstaller) prepareKexec(turn);
-  // apid stays while the installer runs, and reports its result.
+  // apid stays up during the install, so that clients can see the installer's result.
   if (runsInstaller) logLine(turn, `performing upgrade via "${options.upgrade?.reference ?? ''}"`);
   else startJob(turn, 'api-gone', turn.latencies.apiGone);
   const work = runsInstaller ? turn.latencies.upgrade : name === 'reset' ? turn.latencies.wipe : 0;

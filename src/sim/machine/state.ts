@@ -117,7 +117,7 @@ export interface Installation {
   readonly previous?: BootImage;
   /** An upgrade has written `current` since the last boot. */
   readonly isUnbooted?: true;
-  /** STATE: the config as it was sent. Absent: STATE is empty. */
+  /** The config on the STATE partition, exactly as it was sent. Absent if STATE is empty. */
   readonly config?: string;
   /** The cluster and member that the etcd data on EPHEMERAL belongs to. */
   readonly etcd?: { readonly cluster: string; readonly memberId: string };
@@ -159,7 +159,7 @@ export interface SequenceOptions {
   readonly reset?: {
     readonly wholeDisk: boolean;
     readonly labels: readonly string[];
-    /** Kernel names. */
+    /** The kernel names of the user disks to wipe. */
     readonly userDisks?: readonly string[];
     readonly reboot: boolean;
     readonly graceful: boolean;
@@ -227,7 +227,7 @@ export interface Run {
   readonly unmet: readonly UnmetCondition[];
   readonly ready: boolean;
   readonly config?: ActiveConfig;
-  /** The stored config, which may not be active: the same as `config.text` unless STAGED or TRY. In maintenance kept in memory. */
+  /** The persisted config. It equals `config.text` except after a STAGED or TRY apply. In maintenance mode it is kept only in memory. */
   readonly stored?: string;
   readonly trial?: Trial;
   /** The revisions of the MachineConfigs resources. After a boot from disk only `active` exists. */

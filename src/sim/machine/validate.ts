@@ -152,7 +152,7 @@ function hostnameConflict(documents: readonly DocumentWithLine[], legacy: Tree |
   return isTwice ? ['static hostname is already set in v1alpha1 config'] : [];
 }
 
-/** Read in Talos 1.15's `config/types/etcd`. Only the wording of the conflict is Talos' own. */
+/** Validates the etcd documents, following Talos 1.15's `config/types/etcd`. Only the conflict error uses Talos' exact wording. */
 function etcdDocumentErrors(documents: readonly DocumentWithLine[], legacy: Tree | undefined): readonly string[] {
   const kinds = documents.map(({ tree }) => at(tree, 'kind')).filter(isEtcdKind);
   if (kinds.length === 0) return [];

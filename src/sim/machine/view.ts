@@ -60,7 +60,7 @@ export function viewOf(name: string, moment: Moment): MachineView | undefined {
   };
 }
 
-/** The other machines of the same cluster that know each other through discovery, this one first. */
+/** This machine, followed by the other machines of its cluster that it knows through discovery. */
 export function clusterViews(view: MachineView): readonly MachineView[] {
   const key = view.run?.config?.facts.clusterKey;
   const names = Object.keys(view.world.machines).filter(

@@ -21,7 +21,7 @@ export interface VolumeView {
   readonly target?: string;
 }
 
-/** Talos reports this from the moment that it has a config until the installer has ended. */
+/** The status of STATE from when a new machine gets its config until the installer finishes. */
 const STATE_WITHOUT_DISK: VolumeView = {
   id: 'STATE',
   label: 'system-volume',

@@ -70,12 +70,15 @@ export function settleVolumes(turn: Turn): void {
   });
 }
 
-/** Services wait for /var. */
+/** Whether EPHEMERAL (/var) is ready. Services wait for it before they start. */
 export function isEphemeralReady(machine: Machine): boolean {
   return !managesVolumes(machine) || machine.run?.volumes['EPHEMERAL']?.phase === 'ready';
 }
 
-/** Containers have directories instead of partitions. A system that runs from memory has volumes as soon as the installer is done. */
+/**
+ * Whether the volume manager is active. It starts once the installer has finished, even before a reboot, and never runs in a container, which
+ * has no partitions.
+ */
 export function managesVolumes({ run, installation, definition }: Machine): boolean {
   return run?.config?.facts.isComplete === true && installation !== undefined && definition.platform !== 'container';
 }
@@ -155,7 +158,7 @@ function ready(settling: VolumePass, wish: DesiredVolume, { disk, partition }: F
     settling.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
   if (partition.content === 'luks' && wish.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
-  // The config's other keys are added only now, using the key that opened the volume.
+  // Talos adds the config's other encryption keys only after an existing key has unlocked the volume.
   if (partition.content !== wanted || (wish.isEncrypted && keys.join() !== partition.keys?.join()))
     keep(
       settling,

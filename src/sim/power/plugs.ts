@@ -68,7 +68,7 @@ export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
     const socket = outlets.get(Number(index));
     if (word === 'Power' && socket !== undefined && argument !== '') setOutlet(socket, argument === 'On');
     if (later.length > 0) schedule(later, word === 'Delay' ? Number(argument) * 100 : 0);
-    // Any other command cuts the backlog's current delay short.
+    // A new command ends the pending delay in Tasmota's Backlog queue early.
     else if (backlog !== undefined) schedule(backlog.commands, 200);
     if (command === 'Status 5') return { StatusNET: { Mac: mac.toUpperCase().replaceAll(/..(?!$)/g, '$&:') } };
     if (command === 'Status 10') {

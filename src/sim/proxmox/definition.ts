@@ -29,7 +29,7 @@ export interface ProxmoxDefinition {
     readonly id: string;
     readonly nodes: readonly string[];
   }[];
-  /** The PCI devices that the VM of this name sees once it has a mapping. */
+  /** Returns the PCI devices that the named VM gets through its resource mappings. */
   readonly devicesOf?: (name: string) => readonly DeviceDefinition[];
   /** Whether a card on this bridge and VLAN reaches the nodes' network; absent: all do. */
   readonly isConnected?: (bridge: string, tag: string | undefined) => boolean;

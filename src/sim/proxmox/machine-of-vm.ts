@@ -101,7 +101,10 @@ function disksOf(config: VmConfig, { names, version }: VmParts): readonly DiskDe
   });
 }
 
-/** udev names a SCSI disk by its WWN, or else by its device id. That id is the slot from VE 9 on, and before that the serial number, if any. */
+/**
+ * The ids from which udev names a SCSI disk: the WWN, or else the device id. The device id is the slot since Proxmox VE 9; earlier versions
+ * use the serial number, if there is one.
+ */
 function identityOf(key: string, drive: string | undefined, version = '9'): Partial<DiskDefinition> {
   const [serial, wwn] = [propertyValue(drive, 'serial'), propertyValue(drive, 'wwn')?.slice(2)];
   if (!key.startsWith('scsi')) return serial === undefined ? {} : { serial };

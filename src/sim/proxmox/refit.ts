@@ -1,4 +1,4 @@
-/** Gives a simulated machine the hardware that its VM has now. A disk keeps its content as long as it is the same volume. */
+/** Updates a simulated machine's hardware to match its VM. A disk keeps its content while it is backed by the same Proxmox volume. */
 import type { BootImage, MachineDefinition } from '../definition.ts';
 import { foreignContent } from '../machine/foreign-disk.ts';
 import { metaOfMedium } from '../machine/meta-network.ts';

@@ -22,7 +22,7 @@ export interface Vm {
   /** The name of the VM's simulated machine. */
   readonly name: string;
   readonly config: Record<string, string>;
-  /** Values that wait for the next start; null deletes. */
+  /** Pending option changes, applied at the VM's next start. Null deletes the option. */
   readonly pending: Record<string, string | null>;
   /** The config that each snapshot has saved, by the snapshot's name. */
   snapshots?: Record<string, VmConfig>;
@@ -260,7 +260,7 @@ export class ProxmoxState {
     }
   }
 
-  /** `UPID:node:pid:pstart:starttime:type:id:user:` (PVE/UPID.pm) */
+  /** Starts a task and returns its id, `UPID:node:pid:pstart:starttime:type:id:user:` (PVE/UPID.pm). */
   #begin(
     { node, vmid }: { node: string; vmid: number | string },
     type: string,

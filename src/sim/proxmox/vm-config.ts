@@ -18,7 +18,7 @@ export const DRIVE = /^(scsi|virtio|sata|ide|efidisk|tpmstate|unused)\d+$/;
 /** The size of the factory's disk images. */
 const IMAGE_SIZE = '4300M';
 
-/** Options as they are read back: new disks have their volumes and sizes. `taken`: the volumes that exist. */
+/** Converts options to their stored form, in which each new disk has a volume name and a size. `taken` lists the existing volumes. */
 export function storedOptions(vmid: number, form: VmConfig, taken: readonly string[]): VmConfig {
   const names = [...taken];
   const stored = Object.entries(form).flatMap(([key, value]): readonly (readonly [string, string])[] => {

@@ -113,10 +113,10 @@ class Call {
   };
 }
 
-/** Both sides have the same generated code. */
+/** Narrows the reply to the client's message type. No conversion is needed, since client and server share the generated code. */
 function replyOf<T extends DescMessage>(schema: T, message: MessageShape<DescMessage>): MessageShape<T> {
   if (isMessage(message, schema)) return message;
-  throw new ConnectError(`the reply is no ${schema.typeName}`, Code.Internal);
+  throw new ConnectError(`the reply is not a ${schema.typeName}`, Code.Internal);
 }
 
 async function firstOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {

@@ -251,7 +251,7 @@ function drained(stream: ServerHttp2Stream): Promise<void> {
   });
 }
 
-/** A fixed reason: without one the end of every call would create an exception, with its stack. */
+/** A constant abort reason. Without it, `abort()` would create an exception with a stack trace for every call. */
 const ENDED = 'the call has ended';
 
 interface CallLifetime {

@@ -29,7 +29,7 @@ export interface DesiredListener {
   readonly make?: () => Promise<Generation | undefined>;
 }
 
-/** The raw sockets of one API of one machine, and the generation behind them. */
+/** The listening sockets of one API of one machine, and the TLS server that currently handles their connections. */
 export class Listener {
   readonly #isReal: boolean;
   #key = '';

@@ -65,7 +65,7 @@ class SocketTransport {
   readonly #streams = new StreamCount();
   readonly #listeners = new Map<string, Listener>();
   readonly #balancers = new OutsideBalancers((endpoint) => this.#outside().get(endpoint) ?? []);
-  /** Each machine in the state that its listeners were last adjusted to. */
+  /** Each machine's state when its listeners were last updated. */
   readonly #adjusted = new Map<string, MachineView>();
   readonly #world: WorldFile | undefined;
   readonly #unsubscribe: () => void;

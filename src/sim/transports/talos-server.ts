@@ -18,7 +18,7 @@ export interface TalosServerOptions {
   readonly version: TalosVersion;
 }
 
-/** Talos' limit in both directions. */
+/** Talos' maximum gRPC message size, for requests and responses. */
 const MESSAGE_LIMIT = 32 * 2 ** 20;
 
 export function createTalosServer({ routes, identity, version }: TalosServerOptions): Generation {

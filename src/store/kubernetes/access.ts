@@ -45,7 +45,10 @@ function withTokenFile(credentials: KubernetesCredentials, path: string): Kubern
 }
 
 function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAccess {
-  const refuse = (why: string, hint = 'Correct it, or name another one in ICHOR_STORE_KUBECONFIG.'): never => {
+  const refuse = (
+    why: string,
+    hint = 'Correct the kubeconfig, or name another one in ICHOR_STORE_KUBECONFIG.',
+  ): never => {
     throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
   };
   const config = parsed(read(path)) ?? refuse('it is not valid YAML');
@@ -81,7 +84,7 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
   if (credentials.certPem === '')
     refuse(
       'its user has no certificate and no token',
-      'Ichor runs no login plugin. `kubectl create token` makes a token.',
+      'Ichor runs no login plugin. Create a token with `kubectl create token`.',
     );
   return { target, credentials };
 }

@@ -11,7 +11,7 @@ import type { KubernetesTransport } from '../../kubernetes/transport.ts';
 export interface StoreConnection {
   readonly clock: Clock;
   readonly transport: KubernetesTransport;
-  /** `10.96.0.1:443` */
+  /** The API server's address, such as `10.96.0.1:443`. */
   readonly server: string;
   readonly namespace: string;
   /** The prefix of every object name, which separates simulated machines' records from real ones. */
@@ -63,7 +63,7 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
 }
 
 const UNREACHABLE_HINT =
-  'Try again when that API server answers. To repair its own cluster, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
+  'Try again when the API server of the store answers. To repair the cluster that hosts the store, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
 
 /** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
 function explained(reason: unknown, method: string, namespace: string): unknown {

@@ -143,7 +143,7 @@ export class LeaseDivision implements Division {
     }
   }
 
-  /** False when another replica was faster. */
+  /** Writes the Lease. Returns false if another replica wrote it first. */
   async #write(name: string, leases: Leases, holder: string): Promise<boolean> {
     const { api, leaseMs } = this.#parts;
     const [before, now] = [leases.get(name), api.clock.now()];
@@ -183,7 +183,7 @@ export class LeaseDivision implements Division {
   }
 }
 
-/** Shares differ by at most one, and add up to all clusters. */
+/** The number of clusters that this replica should watch. The replicas' shares differ by at most one, and add up to the total. */
 function shareOf(id: string, peers: readonly string[], clusters: number): number {
   const all = [...new Set([id, ...peers])].toSorted();
   return Math.floor(clusters / all.length) + (all.indexOf(id) < clusters % all.length ? 1 : 0);

@@ -85,7 +85,7 @@ class ClusterJournal {
     return records;
   }
 
-  /** Records that come during a write go out together with the next one. */
+  /** Writes all pending records. Records appended during a write are batched into the next write. */
   #flush(): Promise<void> {
     this.#nextFlush ??= this.#last.then(async () => {
       this.#nextFlush = undefined;
@@ -170,7 +170,7 @@ function isFull(chunk: string): boolean {
 /** Lines of `ID NUMBER/COUNT TEXT`. The texts of one id, joined, are a JSON array of records. */
 function piecesOf(records: readonly string[]): readonly string[] {
   if (records.length === 0) return [];
-  // Half of a surrogate pair would not survive UTF-8.
+  // Escape surrogates, because a pair that is split between two pieces cannot be encoded as UTF-8.
   const json = `[${records.join(',')}]`.replaceAll(
     /[\ud800-\udfff]/g,
     (half) => `\\u${half.charCodeAt(0).toString(16)}`,

@@ -1,6 +1,6 @@
 /**
- * The lock of a cluster as a Lease. Its holder gives up after two thirds of the Lease's time without a renewal, and others take over only after the
- * whole time: the last third is for stopping.
+ * A cluster lock backed by a Lease. The holder gives up if it cannot renew for two thirds of the Lease duration. Others take over only after
+ * the full duration, which leaves the holder time to stop.
  */
 import { IchorError } from '../../base/errors.ts';
 import { renderDuration } from '../../base/duration.ts';
@@ -52,7 +52,7 @@ export class KubernetesLocks implements LockStore {
       place: { namespace: api.namespace, name },
       holder,
       durationMs: leaseMs,
-      // This process leaves a stale lock of its own if the API server is down when a run ends.
+      // Also take over this process's own stale lock, which remains if the API server was down when a run ended.
       hasEnded: async (other) => sightings.hasRunOut(name) || (processOf(other) === id && !this.#active.has(other)),
     });
     const release = async (): Promise<void> => {

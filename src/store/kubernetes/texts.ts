@@ -11,7 +11,7 @@ import { RECORD_FIELDS, STORE_SECRET_TYPE } from '../../kubernetes/records.ts';
 import type { StoreApi } from './api.ts';
 
 export interface Texts {
-  /** Undefined when there is none. */
+  /** Returns undefined if nothing is stored under this name. */
   read(name: string): Promise<string | undefined>;
   /** Updates the text and resolves with the result; returning undefined deletes it. `change` is called again after a write conflict. */
   change(name: string, change: (before: string | undefined) => string | undefined): Promise<string | undefined>;
@@ -61,7 +61,7 @@ async function readSecret(api: StoreApi, name: string): Promise<Stored | undefin
     const text = gunzipSync(Buffer.from(textAt(map(secret, 'data'), KEY) ?? '', 'base64')).toString();
     return { text, resourceVersion: textAt(metadata, 'resourceVersion') ?? '' };
   } catch (cause) {
-    throw new IchorError('invalid-input', `${title} is not an Ichor record`, { hint: 'Delete it.', cause });
+    throw new IchorError('invalid-input', `${title} is not an Ichor record`, { hint: 'Delete that Secret.', cause });
   }
 }
 

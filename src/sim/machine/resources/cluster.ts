@@ -248,7 +248,7 @@ function kubeletSpecs(view: RunningView): readonly ResourceDraft[] {
   return timestampedDraft(view, 'kubelet', 'k8s.KubeletSpecController', spec).map((draft) => ({ ...draft, proto }));
 }
 
-/** Talos writes the settings through the typed KubeletConfiguration, whose plain fields are left out when they are zero. */
+/** Drops zero values, as Talos does when it serialises the settings through the typed KubeletConfiguration. */
 function withoutZeroValues(settings: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     Object.entries(settings).filter(([, value]) => value !== 0 && value !== false && value !== ''),

@@ -151,7 +151,7 @@ function singular(name: string): string {
   return name.endsWith('s') && !name.endsWith('ss') ? name.slice(0, -1) : name;
 }
 
-/** The capitals of the name, when there is more than one. */
+/** The alias formed from the type name's capital letters, if it has at least two. */
 function abbreviation(displayType: string): readonly string[] {
   const capitals = displayType.replace(/[^A-Z]/g, '').toLowerCase();
   return capitals.length > 1 ? [capitals] : [];

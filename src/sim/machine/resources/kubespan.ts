@@ -10,7 +10,7 @@ export const KUBESPAN_PROJECTIONS: Readonly<Record<string, Projection>> = {
       .filter((peer) => peer.name !== view.name && hasKubeSpan(peer))
       .map((peer) => {
         const endpoint = endpointOf(peer);
-        // One side's endpoint is enough for a handshake.
+        // The handshake succeeds if either peer has an endpoint.
         const isUp = !peer.machine.isSilent && (endpoint || endpointOf(view)) !== '';
         const state = isUp ? 'up' : endpoint === '' ? 'unknown' : 'down';
         return {

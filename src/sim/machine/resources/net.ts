@@ -260,7 +260,7 @@ function networkCidr(address: EffectiveAddress): string {
   return `${[24, 16, 8, 0].map((shift) => Math.floor(base / 2 ** shift) % 256).join('.')}/${address.prefix}`;
 }
 
-/** The VIP is in every list except those that the cluster's certificates and etcd are made from. */
+/** The NodeAddress resources. All include the VIP, except those used for the cluster's certificates and for etcd. */
 function nodeAddresses({ network }: RunningView): readonly ResourceDraft[] {
   const all = network.addresses.map(withLength);
   const own = network.addresses.filter((address) => address.source !== 'vip').map(withLength);

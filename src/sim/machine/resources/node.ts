@@ -291,7 +291,7 @@ interface InstallPhase {
   readonly error?: string;
 }
 
-/** A problem that real nodes report by themselves: the kubelet's address inside a cluster range. */
+/** Talos' own diagnostics. Only one is simulated: the kubelet's address overlaps the pod or Service CIDR. */
 function diagnostics({ run, network }: RunningView): readonly ResourceDraft[] {
   if (run.config?.facts.isComplete !== true) return [];
   const ranges = [...run.config.facts.podCidrs, ...run.config.facts.serviceCidrs];

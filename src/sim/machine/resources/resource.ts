@@ -4,7 +4,7 @@ import type { Run } from '../state.ts';
 
 export interface ResourceDraft {
   readonly id: string;
-  /** A string is written as it is: MachineTypes, and MachineConfigs of 1.11. */
+  /** A string spec is output verbatim, as for MachineTypes and for MachineConfigs in 1.11. */
   readonly spec: unknown;
   readonly owner?: string;
   /** Set if the version must match one shown elsewhere. Otherwise the version counts up. */
@@ -21,7 +21,7 @@ export interface ResourceDraft {
 /** All resources of one type. Undefined fields of a spec are left out. */
 export type Projection = (view: RunningView) => readonly ResourceDraft[];
 
-/** A view of a machine that runs. */
+/** A view of a running machine. */
 export interface RunningView extends MachineView {
   readonly run: Run;
 }

@@ -1,6 +1,4 @@
-/**
- * A node's COSI state as readers see it: the drafts of each type with the versions and times that they get as they change.
- */
+/** A node's COSI resource store. It assigns versions and timestamps to the resource drafts as they change. */
 import { textOfPlain } from '../../../talos/yaml/plain.ts';
 import { CLUSTER_PROJECTIONS } from './cluster.ts';
 import { definitionDrafts, resourceTypes, type ResourceType } from './definitions.ts';
@@ -54,7 +52,7 @@ export function dependsOnOthers(type: string): boolean {
   return UNCACHEABLE_TYPES.has(type);
 }
 
-/** One per boot of a machine. */
+/** The COSI resources of one machine during one boot. */
 export class ResourceStore {
   readonly namespaces: ReadonlySet<string>;
   readonly #types: ReadonlyMap<string, ResourceType>;
