@@ -14,7 +14,7 @@ const API_SERVER_PORT = 6443;
 
 export interface Backend {
   readonly name: string;
-  /** IPv6 in brackets. */
+  /** The IP address. An IPv6 address is in brackets. */
   readonly host: string;
 }
 
@@ -24,7 +24,7 @@ export function backendsOf(cluster: Cluster): readonly Backend[] {
     const ip = wantedIp(node);
     if (ip !== undefined) return { name, host: ip.includes(':') ? `[${ip}]` : ip };
     throw new IchorError('invalid-input', `${name} has no address in ${cluster.file}: a load balancer needs one`, {
-      hint: 'Give it a static address, or reserve one: `address: {reserved: IP}`.',
+      hint: 'Give the node a static address, or reserve one: `address: {reserved: IP}`.',
     });
   });
 }
@@ -40,7 +40,7 @@ function headLines(cluster: Cluster): readonly string[] {
   ];
 }
 
-/** Watches are long-lived and may be silent for hours; the API server ends them by itself. */
+/** The timeouts are long because a Kubernetes watch may be idle for hours. The API server closes watches itself. */
 function haproxyLines(cluster: Cluster): readonly string[] {
   return [
     ...headLines(cluster),

@@ -35,7 +35,7 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
   return configs.get(node.name);
 }
 
-/** The cluster with the network that the control planes get: values of patches and documents replace those of the file's own keys. */
+/** Returns the cluster with the network settings of a control plane's rendered config, so that patches override `network` in the cluster file. */
 export function asConfigured(cluster: Cluster): Cluster {
   const [plane] = controlPlanes(cluster);
   const config = plane === undefined ? undefined : configOf(cluster, plane);

@@ -8,7 +8,7 @@ import { diskPathExpression } from '../talos/disk-path.ts';
 import type { DiskSelector } from '../spec/model.ts';
 import { compact, type Fragment } from './setting.ts';
 
-/** Glob patterns, as Talos takes them. */
+/** The selector fields that Talos matches as glob patterns. */
 const PATTERN_FIELDS = [
   ['uuid', 'uuid'],
   ['wwid', 'wwid'],

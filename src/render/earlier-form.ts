@@ -5,7 +5,10 @@ import type { NodeSpec } from '../spec/model.ts';
 import { noticesOf } from '../talos/documents/decode.ts';
 import type { RenderedNode } from './renderer.ts';
 
-/** Throws if that format cannot express the node's settings. Settings newer than Ichor's tables are allowed in any format. */
+/**
+ * Renders the node in the config format of `talos`, and throws if that format cannot express its settings. Settings too new for Ichor to know
+ * are allowed in any format.
+ */
 export function renderInFormOf(talos: string, node: NodeSpec, render: (node: NodeSpec) => RenderedNode): RenderedNode {
   if (talos === node.talos || !isBeyondTables(node.talos)) return render({ ...node, talos });
   const form = render({ ...node, talos: futurePatchOf(talos) });

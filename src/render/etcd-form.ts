@@ -13,7 +13,10 @@ import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
 
 type Documents = readonly ConfigDocument[];
 
-/** The config in the form that the patch needs. A merge works on the fields; a deletion must find its document. */
+/**
+ * Converts the etcd settings so that the patch can apply: to documents if the patch deletes from an etcd document, otherwise to v1alpha1
+ * fields.
+ */
 export function etcdFormForPatch(documents: Documents, patch: string, talos: string): Documents {
   if (!takesEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
   const deletes = patch.includes('$patch') && configValues(patch)?.some(isEtcdDocument) === true;

@@ -11,7 +11,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
       ? []
       : [
           '',
-          'A cluster that does not run yet is started once, on one control plane:',
+          'Bootstrap a new cluster once, on one control plane:',
           '',
           code(`talosctl bootstrap -n ${addressOrName(first)}`),
         ];
@@ -30,7 +30,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
     '',
     'Where the bundle is encrypted, decrypt it for that one command: `sops decrypt FILE > secrets.yaml`.',
     '',
-    'To a machine that runs (`--insecure` to one that waits in maintenance mode):',
+    'Apply the configs (add `--insecure` for a machine in maintenance mode):',
     '',
     code(...nodes.map((node) => `talosctl apply-config -n ${addressOrName(node)} -f ${node.name}.yaml`)),
     ...start,

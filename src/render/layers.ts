@@ -30,9 +30,9 @@ export interface RenderInput {
   readonly image: NodeImage;
   /** All of the cluster's features, with secrets or samples in place of references. */
   readonly features: readonly ResolvedFeature[];
-  /** Whether to include the settings that features hold back during a node's bring-up. */
+  /** Whether to include the feature settings that are deferred during a node's bring-up. */
   readonly hasHeldBack?: boolean;
-  /** Settings to write as fields of the first document, although this Talos has a document for them. */
+  /** Settings to write as v1alpha1 fields, even though this Talos version has separate documents for them. */
   readonly legacyFields?: readonly LegacyField[];
 }
 
@@ -90,7 +90,10 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
   return settings.filter((setting) => setting.fragments.length > 0);
 }
 
-/** A link document may refer to an alias, and aliases exist only in the document format. */
+/**
+ * True if a patch has a link document. Links must then be rendered as documents, because the patch may refer to a link alias, which v1alpha1
+ * lacks.
+ */
 function hasLinkDocuments(node: NodeSpec): boolean {
   return node.patches.some(({ text }) =>
     [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => isLinkKind(kind)),

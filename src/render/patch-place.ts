@@ -34,7 +34,7 @@ export function createPatchLocator(
 ): (document: PatchedDocument, path: Path) => SourcePosition | undefined {
   let roots: readonly YamlNode[] | undefined;
   return (document, path) => {
-    // Positions in lists are those of the merged config, not of the patch.
+    // Cut the path at the first list index, because indices refer to the merged config and not to the patch.
     const list = path.findIndex((step) => typeof step === 'number');
     const keys = list < 0 ? path : path.slice(0, list);
     if (patch.written !== undefined) return positionInPatch(patch, keys);

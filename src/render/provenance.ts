@@ -153,7 +153,10 @@ interface PathInDocument {
   readonly rest: string;
 }
 
-/** A path that begins with a capital names a document; names of documents may hold dots, so the longest that exists is taken. */
+/**
+ * Splits a path into a document and the remainder. A leading capital marks a document kind. Document names may contain dots, so the longest
+ * match wins.
+ */
 function documentAt(documents: readonly Document[], path: string): PathInDocument {
   const [, kind, tail = ''] = /^([A-Z][A-Za-z0-9]*)(.*)$/.exec(path) ?? [];
   if (kind === undefined) return { document: { kind: 'v1alpha1' }, rest: path };
@@ -179,7 +182,7 @@ function documentAt(documents: readonly Document[], path: string): PathInDocumen
   return { document: { kind, name }, rest: tail.slice(name.length + 1).replace(/^\./, '') };
 }
 
-/** Keys may hold dots themselves (labels, sysctls): at each map the longest key that some layer has is taken. */
+/** Splits a path into keys. Label and sysctl keys may contain dots, so the longest key that exists in any layer wins. */
 function keysOf(values: readonly PlainValue[], rest: string, whole: string): readonly (string | number)[] {
   if (rest === '') return [];
   const index = /^\[(\d+)\]\.?(.*)$/.exec(rest);

@@ -55,7 +55,7 @@ export interface RendererInput {
   readonly bundle: SecretsBundle;
   /** All of the cluster's features, with secrets or samples in place of references. */
   readonly features: readonly ResolvedFeature[];
-  /** Whether to include the settings that features hold back during a node's bring-up. */
+  /** Whether to include the feature settings that are deferred during a node's bring-up. */
   readonly hasHeldBack?: boolean;
 }
 

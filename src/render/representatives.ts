@@ -13,7 +13,7 @@ export function representatives(nodes: readonly NodeSpec[]): readonly NodeSpec[]
   return [...kinds.values()];
 }
 
-/** Patches of a class or of the cluster are the same for nodes with the same classes. */
+/** Returns the grouping key of a node. Class and cluster patches are omitted, because the node's classes determine them. */
 function kindOf(node: NodeSpec): string {
   const { name, address, identity: _identity, origin: _origin, patches, volumes, proxmox, ...rest } = node;
   const own = patches.filter(({ origin }) => origin.layer.kind === 'node').map(({ text }) => text);

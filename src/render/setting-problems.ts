@@ -1,4 +1,4 @@
-/** Settings of the cluster file that Talos does not have, reported at their place in the file and not in the generated fragment. */
+/** Reports cluster file settings that Talos does not support, at their position in the cluster file. */
 import { IchorError, type SourcePosition } from '../base/errors.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { decodeDocuments } from '../talos/documents/decode.ts';

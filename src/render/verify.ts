@@ -62,7 +62,7 @@ function modeOf(platform: string): ValidationMode {
 }
 
 const EXTRA_MOUNTS =
-  ' `extraMounts` has none: to keep it, add the patch `{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }`.';
+  ' No document replaces `extraMounts`: to keep that field, add the patch `{ apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete }`.';
 
 function messageAndHint(
   { document, path, message, hint, clash }: ConfigFinding,

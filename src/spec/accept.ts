@@ -7,7 +7,10 @@ import type { Acceptance, Cluster } from './model.ts';
 
 type Accepting = Pick<Cluster, 'accept' | 'originOf'>;
 
-/** Turns each accepted finding into a notice that carries the reason. Errors are never accepted. Call it before findings of several nodes are merged. */
+/**
+ * Downgrades each accepted finding to a notice with its reason. Errors are never accepted. Must run before the findings of several nodes are
+ * merged.
+ */
 export function markAccepted({ accept }: Pick<Cluster, 'accept'>, findings: readonly Finding[]): readonly Finding[] {
   if (accept === undefined) return findings;
   return findings.map((finding) => {

@@ -181,7 +181,7 @@ function canonicalMac(mac: string): string {
   return mac.toLowerCase().replaceAll('-', ':');
 }
 
-/** `{hardwareAddr: mac}` in a class means the MAC of each machine. */
+/** Replaces the placeholder `mac` in a selector, as in `{hardwareAddr: mac}`, with the node's MAC address. */
 function withOwnMac(assembly: NodeAssembly, link: LinkInput): LinkInput {
   const { selector } = link;
   const keys = ['hardwareAddr', 'permanentAddr'].filter((key) => selector?.[key] === 'mac');
@@ -300,7 +300,7 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
     report(assembly, path, {
       rule: 'volume-size-twice',
       message: `volume \`${name}\` of \`${assembly.name}\` has \`size\` and also minSize or maxSize`,
-      hint: '`size` means both.',
+      hint: '`size` sets both minSize and maxSize. Remove either `size` or the other two.',
     });
   }
   if (minSizeBytes !== undefined && maxSizeBytes !== undefined && minSizeBytes > maxSizeBytes) {
@@ -387,7 +387,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
       report(assembly, ['patches', index], {
         ...byRule('empty-file'),
         message: `patch file ${path} is empty, or has only comments: it changes nothing`,
-        hint: 'Save the patch into it, or take it off the list.',
+        hint: 'Add the patch to that file, or remove the file from `patches`.',
       });
     else patches.push({ text, origin: { layer: item.origin.layer, where: { file: path, line: 1, column: 1 } } });
   }

@@ -18,7 +18,10 @@ export function qemuDiskLink(deviceId: string): string {
   return `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_${deviceId}`;
 }
 
-/** Identifies a disk whose own slot is taken, for example by a volume of the CSI driver. The leading 3 means "locally assigned". */
+/**
+ * Derives a WWN from the disk name. The WWN identifies the disk if its usual slot is occupied, for example by a CSI volume. The leading 3
+ * means "locally assigned".
+ */
 export function dataDiskWwn(name: string): string {
   return `0x3${createHash('sha256').update(name).digest('hex').slice(0, 15)}`;
 }

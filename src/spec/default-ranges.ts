@@ -1,4 +1,4 @@
-/** The pod and service ranges that Talos' generator takes, by family. */
+/** The default pod and service ranges of Talos' config generator, for IPv4 and IPv6. */
 export interface Ranges {
   readonly pods: string;
   readonly services: string;

@@ -58,6 +58,6 @@ function inserting(map: YAMLMap, text: string, { node, ip }: AddressChange): Edi
 
 function cannotEdit(node: string): IchorError {
   return new IchorError('invalid-input', `the address of ${node} is not in a place where Ichor can write it`, {
-    hint: `Write it by hand: nodes.${node}.address.`,
+    hint: `Set nodes.${node}.address by hand.`,
   });
 }

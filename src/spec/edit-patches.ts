@@ -55,7 +55,7 @@ function cannotEdit(node: string): IchorError {
     'invalid-input',
     `the patches of ${node} are not a plain list in this file, so Ichor cannot add one`,
     {
-      hint: `Write it by hand: nodes.${node}.patches.`,
+      hint: `Add the patch to nodes.${node}.patches by hand.`,
     },
   );
 }

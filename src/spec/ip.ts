@@ -12,7 +12,7 @@ const OCTETS = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\
 
 /** Four plain octets or IPv6; the short and octal forms of `inet_aton` are refused. */
 export function parseIp(text: string): Ip | undefined {
-  // The library would try all those forms first, and a large cluster file is full of addresses.
+  // Parse IPv4 directly for speed: the library tries every `inet_aton` form first, which adds up in a large cluster file.
   const octets = OCTETS.exec(text)?.slice(1).map(Number);
   if (octets !== undefined) return octets.every((octet) => octet <= 0xff) ? new ipaddr.IPv4(octets) : undefined;
   return ipaddr.IPv6.isValid(text) ? ipaddr.IPv6.parse(text) : undefined;

@@ -149,7 +149,7 @@ function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefi
   if (chain.includes(path)) {
     reading.findings.push({
       ...byRule('extends-circle'),
-      message: `base files go in a circle: ${[...chain, path].join(' -> ')}`,
+      message: `base files form a cycle: ${[...chain, path].join(' -> ')}`,
       ...place,
     });
     return undefined;
@@ -191,7 +191,7 @@ function basesOf(tree: MapTree): readonly { readonly path: string; readonly wher
   );
 }
 
-/** `hardware:` and `hardware+:` in one map contradict each other: the first means that nothing is inherited. */
+/** Reports a key that appears as both `key:` and `key+:` in one map. The first replaces inherited values, and the second appends to them. */
 function noteSetAndAppended(tree: Tree, findings: Finding[]): void {
   if (tree.kind === 'list') for (const item of tree.items) noteSetAndAppended(item, findings);
   if (tree.kind !== 'map') return;

@@ -25,7 +25,7 @@ export interface LoadOptions {
 export interface LoadResult {
   /** Present if the whole file could be read. `findings` may still contain lint errors, so check `hasErrors` before acting. */
   readonly cluster?: Cluster;
-  /** The part of the file that is understood, even if other parts are wrong: for checks only, never to act on. */
+  /** The cluster built from only the valid values in the cluster file. Use it for further checks, never to change machines. */
   readonly understood?: Cluster;
   readonly findings: readonly Finding[];
   /** Sorts further findings about this file by position, removes duplicates and adds code frames. */

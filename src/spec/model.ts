@@ -1,6 +1,6 @@
 /**
- * The wanted cluster, after layers, classes and defaults: every other module reads this. The loader makes it once from the cluster file;
- * nothing here knows YAML.
+ * The model of the desired cluster, with layers, classes and defaults resolved. The loader builds it once from the cluster file, and all other
+ * modules read it. It is independent of YAML.
  */
 import type { BackupWants } from '../catalog/features/feature.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
@@ -10,7 +10,7 @@ import type { VirtualMachine } from './virtual-machine.ts';
 import type { PowerSpec } from './power.ts';
 
 export type Role = 'controlplane' | 'worker';
-/** Talos platforms that the spec knows by name; any other platform name of Talos is carried through. */
+/** A Talos platform name, such as `metal` or `nocloud`. */
 export type Platform = string;
 export type Arch = 'amd64' | 'arm64';
 
@@ -28,7 +28,7 @@ export interface Origin {
   readonly where?: SourcePosition;
 }
 
-/** A value that must not be in the file itself; `secrets/` resolves it once a run. */
+/** A reference to a secret stored outside the cluster file. `secrets/` resolves it once per run. */
 export type SecretReference = SecretLocation & {
   /** The value changes each time and soon expires: it is fetched when a config is sent, and never counts as a difference on a running node. */
   readonly isEphemeral?: true;
@@ -51,7 +51,7 @@ export interface Endpoint {
   readonly outside?: string;
 }
 
-/** The CNI that Talos itself installs. With `none`, `install` is the one that Ichor installs; without it the operator installs one. */
+/** The CNI that Talos installs. With `none`, Ichor installs the CNI in `install`, or the user installs one if `install` is absent. */
 export type Cni =
   | { readonly kind: 'flannel' }
   | { readonly kind: 'none'; readonly install?: CniWants }
@@ -113,7 +113,7 @@ export interface Identity {
   readonly vmid?: number;
 }
 
-/** Sizes are bytes; a comparison as Talos writes it (`>= 100GB`) stays text. */
+/** Selects a disk by its properties. `size` is a comparison in Talos syntax, such as `>= 100GB`. */
 export interface DiskSelector {
   readonly serial?: string;
   readonly wwid?: string;
@@ -194,7 +194,7 @@ export interface Patch {
   readonly origin: Origin;
   /** For a patch that is written as YAML in the cluster file: its content, read together with the file. */
   readonly written?: WrittenPatch;
-  /** True if node values were substituted, so the same source position gives a different text for each node. */
+  /** True if `${ichor.…}` placeholders were filled in, so the patch text differs between nodes. */
   readonly isOfNode?: boolean;
 }
 

@@ -1,7 +1,4 @@
-/**
- * The features of a node, as the catalogue defines them, with the facts that they need about node and cluster; the parts that they add to
- * its image; and the secrets that their options refer to. Pure: no reference is opened here.
- */
+/** Resolves a node's features against the catalogue, including their image requirements and secret references. No secret is read here. */
 import { isRecord } from '../base/record.ts';
 import { addonInstallOptions, type FeatureAddon, type AddonInstallOptions } from '../catalog/features/addon.ts';
 import type {
@@ -38,7 +35,10 @@ export interface ResolvedFeature {
   readonly ofNodes?: Readonly<Record<string, FeatureOptions>>;
 }
 
-/** In spec order, but each after the feature that it names under `after`. Features that the catalogue does not know are left to the lint. */
+/**
+ * Returns a node's features in file order, except that each follows its `after` dependency. Unknown features are skipped, and lint reports
+ * them.
+ */
 export function featuresOf(
   cluster: Cluster,
   node: NodeSpec,
@@ -196,7 +196,7 @@ function proxmoxLocation({ host, vmid, api }: VirtualMachine): NonNullable<Featu
   };
 }
 
-/** A part of an image that a feature asks for. */
+/** An extension, kernel argument, module or sysctl that a feature requires. */
 export interface FeaturePart<Value> {
   readonly value: Value;
   /** Name of the feature. */
@@ -273,7 +273,7 @@ function withVariables({ features, variables }: Cluster): readonly ResolvedFeatu
   return variables === undefined ? features : [...features, { name: VARIABLES, options: variables }];
 }
 
-/** Sample values in the form of the real ones. */
+/** Returns the features with each secret replaced by a sample value of the same format. */
 export function samplesFor(cluster: Cluster): readonly ResolvedFeature[] {
   const fitted = variableSamples(cluster);
   return withSecrets(

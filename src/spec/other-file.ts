@@ -9,8 +9,14 @@ export interface OtherFile {
 export function otherFile(keys: ReadonlySet<string>): OtherFile | undefined {
   if (keys.has('ichor')) return undefined;
   if (keys.has('version') && keys.has('machine'))
-    return { what: 'a Talos machine config', hint: '`ichor import talosctl` makes a cluster file of such configs.' };
+    return {
+      what: 'a Talos machine config',
+      hint: '`ichor import talosctl` converts machine configs to a cluster file.',
+    };
   if (keys.has('clusterName') && keys.has('nodes'))
-    return { what: "talhelper's talconfig.yaml", hint: '`ichor import talhelper` makes a cluster file of it.' };
+    return {
+      what: "talhelper's talconfig.yaml",
+      hint: '`ichor import talhelper` converts a talconfig.yaml to a cluster file.',
+    };
   return undefined;
 }

@@ -57,7 +57,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
       root === null
         ? `${file} is empty`
         : `${file} is not a cluster file: expected keys such as \`name:\` and \`nodes:\``;
-    const hint = 'Write a first one with `ichor init`, and edit that.';
+    const hint = 'Create a cluster file with `ichor init`, then edit it.';
     findings.push({ ...byRule('yaml-syntax'), message, hint, where: { file, line: 1, column: 1 } });
     return { findings };
   }
@@ -97,7 +97,7 @@ function syntaxFinding(
   if (error.code === 'MULTIPLE_DOCS') {
     const message = 'a cluster file is one YAML document, and a second one begins here';
     const hint =
-      'Several clusters are several files over a shared base (`extends`); Talos documents belong under `patches`.';
+      'Use one file per cluster, with a shared base file (`extends`); Talos documents belong under `patches`.';
     return { severity: 'error', rule, message, hint, where };
   }
   const { line, column, message, hint } = describeYamlError(reading.text, error);

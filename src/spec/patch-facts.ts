@@ -95,7 +95,7 @@ function documentOf(patch: Patch, { value, place }: WrittenPatch): PatchDocument
   };
 }
 
-/** Patch texts are shifted left as a block, so every line is off by the same number of columns. */
+/** Maps an offset in a patch to its source position. The patch was dedented as a block, so all lines have the same column shift. */
 function placeIn(patch: Patch, lines: LineCounter, offset: number): SourcePosition | undefined {
   const start = patch.origin.where;
   if (start === undefined) return undefined;

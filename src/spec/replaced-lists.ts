@@ -1,4 +1,4 @@
-/** A list of a class or node replaces the list of the layers below. Where that drops part of a machine's image, a finding says so. */
+/** Reports a class or node list that replaces an inherited list and so drops hardware, extensions or kernel arguments. */
 import { plural } from '../base/plural.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
@@ -6,7 +6,7 @@ import { keyWhereAt, treeAt, type MapTree, type Tree } from './tree.ts';
 
 const LISTS = [['image', 'kernelArgs'], ['image', 'extensions'], ['hardware']] as const;
 
-/** `layers`: from the cluster's own keys to the node's. */
+/** `layers` is ordered from the cluster level to the node level. */
 export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
   return LISTS.flatMap((path) => {
     const findings: Finding[] = [];
@@ -28,7 +28,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
       findings.push({
         ...byRule('list-replaced'),
         message: `\`${key}\` takes the place of what is inherited: ${lost.join(', ')} ${plural(lost.length, 'is', 'are')} lost`,
-        hint: `Write \`${key}+\` to add to the list, or repeat what is to stay.`,
+        hint: `Write \`${key}+\` to add to the list, or repeat the entries that you want to keep.`,
         where,
       });
     }

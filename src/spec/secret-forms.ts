@@ -20,8 +20,8 @@ const FORMS: readonly Form[] = [
   { ...PRIVATE_KEY, pattern: /(-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----)/gs },
   // Base64-encoded PEM, as Talos and Kubernetes store keys. Certificates match too, and are filtered out later.
   { ...PRIVATE_KEY, pattern: /(LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*)/g },
-  { name: 'AGE_KEY', what: 'a key of age', pattern: /(AGE-SECRET-KEY-[A-Z0-9-]{20,})/g },
-  { name: 'TS_AUTHKEY', what: 'a key of Tailscale', pattern: /(tskey-[a-z]+-[A-Za-z0-9-]{6,})/g },
+  { name: 'AGE_KEY', what: 'an age key', pattern: /(AGE-SECRET-KEY-[A-Z0-9-]{20,})/g },
+  { name: 'TS_AUTHKEY', what: 'a Tailscale key', pattern: /(tskey-[a-z]+-[A-Za-z0-9-]{6,})/g },
   { name: 'TOKEN', what: 'a token', pattern: /[?&](?:join|access|auth)?[-_]?token=([^&\s"']+)/gi },
   { ...LOGIN, pattern: /:\/\/[^/:@\s"']*:([^/@\s"']+)@/g },
   // GitHub and GitLab take a token without a user, too.

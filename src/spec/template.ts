@@ -49,7 +49,7 @@ export function renderTemplate(options: TemplateOptions): string {
   const first = planes[0];
   if (first === undefined)
     throw new IchorError('invalid-input', 'a cluster needs a control plane', {
-      hint: 'One for trying out, three to survive the loss of one.',
+      hint: 'Use one control plane for testing, or three for high availability.',
     });
   const vip = options.vip ?? (planes.length > 1 ? addressIn(subnet, OFFSETS.vip) : undefined);
   const isIpv6 = subnet.includes(':');
@@ -152,11 +152,11 @@ function hex(number: number): string {
 function addressIn(subnet: string, offset: number): string {
   const cidr = parseCidr(subnet);
   if (cidr === undefined)
-    throw new IchorError('invalid-input', `${subnet} is no network`, { hint: 'Write it as 192.168.1.0/24.' });
+    throw new IchorError('invalid-input', `${subnet} is not a network`, { hint: 'Write it as 192.168.1.0/24.' });
   const address = addressAt(cidr, offset);
   if (address !== undefined) return address;
   throw new IchorError('invalid-input', `${subnet} has no room for these machines`, {
-    hint: 'Give a larger one: a /24 holds 254 addresses, a /22 four times as many.',
+    hint: 'Use a larger subnet: a /24 holds 254 addresses, a /22 four times as many.',
   });
 }
 

@@ -8,7 +8,7 @@ import { isSecretVariable } from './secret-names.ts';
 
 export interface Unfilled {
   readonly path: readonly (string | number)[];
-  /** `${TAILSCALE_AUTHKEY}`, `TS_AUTHKEY=`: the text for `literal:` when it is meant literally. */
+  /** The unfilled text, such as `${TAILSCALE_AUTHKEY}` or `TS_AUTHKEY=`. Listing it under `literal:` suppresses the finding. */
   readonly text: string;
   readonly kind: 'placeholder' | 'empty';
 }
@@ -33,16 +33,16 @@ export function unfilledFinding(
       ? {
           rule: 'empty-value' as const,
           message: `\`${text}\` has no value: it was not filled in`,
-          hint: `Fill it in, or leave the variable out. ${meant}`,
+          hint: `Give the variable a value, or remove it. ${meant}`,
         }
       : {
           rule: 'unresolved-placeholder' as const,
           message: `\`${text}\` would be sent unchanged: a machine config is not a template`,
           hint: text.startsWith('${ichor.')
             ? NODE_VALUES
-            : `Write the value; for a secret, say under \`variables\` where it is. ${meant}`,
+            : `Write the value; for a secret, declare its source under \`variables\`. ${meant}`,
         };
-  // A program may accept an empty variable, and may expand the text of its file or manifest itself. A missing secret never works.
+  // Empty variables, and placeholders in files or manifests, may be intended and only warn. They are errors if the name suggests a secret.
   const mayBeMeant = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
   const severity = mayBeMeant && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
   return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };

@@ -37,7 +37,7 @@ export function readValuesFiles(input: AssembleInput): readonly Finding[] {
   return findings;
 }
 
-/** No line of the file is shown with a finding: values may hold secrets. */
+/** Reads the documents of a values file. Findings never quote the file, because values may contain secrets. */
 function documentsOf(
   { tree, file, readForeign }: AssembleInput,
   { item, place }: { readonly item: string; readonly place: Path },

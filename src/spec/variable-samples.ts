@@ -1,4 +1,4 @@
-/** Stand-in values for `variables`. `check` and rehearsals open no secret, so each stand-in has the form that its place in a patch needs. */
+/** Sample values for `variables`. `check` and rehearsals do not read secrets, so each sample has the format that its patch field requires. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
 import type { Cluster } from './model.ts';
@@ -37,7 +37,7 @@ export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
   );
 }
 
-/** Drops the findings about stand-ins. `render`, `plan` and `apply` judge the real values. */
+/** Drops findings caused by sample values. `render`, `plan` and `apply` validate the real values. */
 export function withoutSampleFindings(cluster: Cluster, findings: readonly Finding[]): readonly Finding[] {
   const uses = variableUses(cluster);
   return findings.flatMap((finding) => {
@@ -46,7 +46,7 @@ export function withoutSampleFindings(cluster: Cluster, findings: readonly Findi
     // Talos' decoder does not say which value of a patch it refuses.
     const suspect = uses.find(({ patch }) => isSamePlace(patch, finding.where));
     if (finding.rule !== 'patch-refused' || suspect === undefined) return finding;
-    const hint = `The stand-in for \`\${${suspect.name}}\` may be the cause. \`ichor render\` judges the real value.`;
+    const hint = `The stand-in for \`\${${suspect.name}}\` may be the cause. \`ichor render\` validates the real value.`;
     return { ...finding, severity: 'warning', hint };
   });
 }

@@ -486,7 +486,9 @@ it('writes a file of configs that have something to mend, and marks it there', a
   const text = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
 
   expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('Errors to fix first') });
-  expect(said.stderr).toMatch(/endpoint: https:..10.0.4.11: it means port 443.*service account tokens/);
+  expect(said.stderr).toMatch(
+    /endpoint: https:..10.0.4.11: a URL without a port means port 443.*service account tokens/,
+  );
   expect(text).toMatch(/# Fix: .*install\.disk/);
   expect(text).not.toMatch(/^\s+endpoint:/m);
 });

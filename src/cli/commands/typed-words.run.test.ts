@@ -45,7 +45,7 @@ const WRONG: readonly Case[] = [
   [['init', '--print', '--vip', '192.168.1.1'], 1, ["the gateway's address"]],
   [['init', '--print', '--vip', '10.9.9.9'], 0, ['warning: `network.vip` 10.9.9.9 is outside']],
   [['init', '--print', '--name', 'My Home'], 1, ['lower-case letters']],
-  [['init', '--print', '--subnet', 'home'], 1, ['home is no network']],
+  [['init', '--print', '--subnet', 'home'], 1, ['home is not a network']],
   [['check', 'empty.yaml'], 1, ['empty.yaml is empty', 'ichor init']],
   [['check', 'binary.yaml'], 1, ['binary.yaml is a binary file']],
   [['check', 'latin1.yaml'], 1, ['latin1.yaml is not UTF-8', 'line 1']],

@@ -74,7 +74,7 @@ function bond(link: WantedLink): Fragment {
       'invalid-input',
       `bond ${link.name} has links by name and by MAC or selector: Talos before 1.12 cannot mix the two`,
       {
-        hint: 'Choose all of them by MAC.',
+        hint: 'Select all of the bond’s links by MAC.',
       },
     );
   return selectors.length > 0 ? { deviceSelectors: selectors, ...options } : { interfaces: names, ...options };

@@ -94,7 +94,7 @@ function vipDocuments(link: string, { vips }: Addressing): readonly Fragment[] {
     const { hcloud } = rest;
     if (rest['equinixMetal'] !== undefined)
       throw new IchorError('invalid-input', `the VIP ${ip} uses Equinix Metal, for which Talos has no document`, {
-        hint: 'Talos 1.11 was the last version to support it.',
+        hint: 'Talos 1.11 was the last version to support Equinix Metal VIPs.',
       });
     return isRecord(hcloud)
       ? talosDocument('HCloudVIPConfig', compact({ name: ip, link, apiToken: hcloud['apiToken'] }))
@@ -127,7 +127,7 @@ function bondOptions({ name, options }: WantedLink): Fragment {
       'invalid-input',
       `bond ${name}: \`${word}\` is not supported by BondConfig, which Talos 1.12 and later use`,
       {
-        hint: 'Leave it out.',
+        hint: 'Remove that key from the bond.',
       },
     );
   }

@@ -332,7 +332,7 @@ describe('words', () => {
     const match: Link = { ...plainLink, selector: { match: 'link.mtu > 1500u' } };
 
     expect(() => documentsOf(node({ links: [bond] }))).toThrow('not supported by BondConfig');
-    expect(() => interfacesOf(node({ links: [match] }))).toThrow('from 1.12 on');
+    expect(() => interfacesOf(node({ links: [match] }))).toThrow('needs Talos 1.12 or later');
     expect(() => documentsOf(node({ links: [{ ...plainLink, selector: { speed: 10 } }] }))).toThrow(
       'selected by speed',
     );

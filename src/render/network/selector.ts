@@ -21,7 +21,7 @@ export function deviceSelector(choice: LinkChoice, isShared: boolean): Fragment 
     return isShared ? { permanentAddr: choice.mac } : { hardwareAddr: choice.mac };
   }
   if (choice.selector['match'] !== undefined) {
-    throw new IchorError('invalid-input', 'a link is selected by an expression, which Talos knows from 1.12 on', {
+    throw new IchorError('invalid-input', 'a link is selected by an expression, which needs Talos 1.12 or later', {
       hint: 'Use mac, or a selector with busPath, driver, pciID or physical.',
     });
   }

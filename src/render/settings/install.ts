@@ -82,7 +82,7 @@ function legacyTarget(node: NodeSpec): Fragment {
   return type === 'virtio' ? { diskSelector: { ...others, busPath: others.busPath ?? '/pci*/virtio*' } } : {};
 }
 
-/** Up to 1.13 a disk is named or selected, never both. */
+/** Up to Talos 1.13, an install disk has either a name or a selector, but not both. */
 function byName(node: string, { name, ...others }: DiskSelector): Fragment {
   const [other] = Object.keys(others);
   if (other === undefined) return { disk: name };

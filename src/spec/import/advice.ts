@@ -32,7 +32,7 @@ function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[
 function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
   return nodes
     .filter(({ values }) => 'links' in values)
-    .map(({ name }) => check(name, '`links`', 'no class has them, so a new node needs its own'));
+    .map(({ name }) => check(name, '`links`', 'no class defines these links, so a new node needs its own'));
 }
 
 /** Also checks for the kernel module, which reveals a GPU even if only the schematic id is known. */
@@ -58,6 +58,6 @@ function literals({ values }: SpecDraft): readonly ImportNote[] {
 function portlessEndpoint({ values }: SpecDraft): readonly ImportNote[] {
   if (valueAt(values, 'endpoint', 'outside') !== ON_PORT_443) return [];
   const reason =
-    'it means port 443, and the API server listens on 6443. It is kept because service account tokens name it. If nothing forwards that port, add :6443, apply, and restart the pods that use the Kubernetes API';
+    'a URL without a port means port 443, but the API server listens on 6443. The URL is kept because it is the issuer of service account tokens. If nothing forwards that port, add :6443, apply, and restart the pods that use the Kubernetes API';
   return [check('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
 }

@@ -98,7 +98,7 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ path, was, is }) => path.endsWith('hardwareAddr') && lower(was) === lower(is),
-    reason: 'MAC addresses are written in small letters',
+    reason: 'MAC addresses are written in lower case',
     isSameMeaning: true,
   },
   {
@@ -122,7 +122,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, is }) =>
       (path === 'machine.install.extraKernelArgs' && is === undefined) || path === 'machine.install.grubUseUKICmdline',
-    reason: 'new nodes get their kernel arguments from `image.kernelArgs`; nodes that run keep theirs',
+    reason: 'new nodes get their kernel arguments from `image.kernelArgs`; running nodes keep their current arguments',
     isSameMeaning: false,
   },
   {
@@ -143,7 +143,7 @@ const REASONS: readonly Reason[] = [
         (path === 'machine.kubelet.extraConfig' && isRecord(is) && Object.keys(is).join() === 'registerWithTaints')) &&
       isWorker(configs.is) &&
       sameSet(taintsOf(configs.was), taintsOf(configs.is)),
-    reason: 'a worker may not change its own taints later, so that its kubelet registers with them',
+    reason: 'a worker may not change its own taints later, so its kubelet sets them at registration',
     isSameMeaning: true,
   },
   {
@@ -196,7 +196,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ document, path, was, is }) =>
       document === 'KubeSpanConfig' && path === '' && was === undefined && isRecord(is) && is['enabled'] === false,
-    reason: 'KubeSpan is off unless it is switched on; Talos 1.13 and later write it down',
+    reason: 'KubeSpan is off unless it is switched on; Talos 1.13 and later make that explicit',
     isSameMeaning: true,
   },
   {
@@ -206,13 +206,13 @@ const REASONS: readonly Reason[] = [
       was === undefined &&
       isRecord(is) &&
       hasOnlyFlag(is, 'enabled'),
-    reason: 'CoreDNS is on unless it is switched off; Talos 1.14 writes it down',
+    reason: 'CoreDNS is on unless it is switched off; Talos 1.14 makes that explicit',
     isSameMeaning: true,
   },
   {
     matches: ({ document, path, was, is }) =>
       document === 'KubeNodeConfig' && path === '' && was === undefined && isRecord(is) && hasOnlyFlag(is),
-    reason: 'an empty document says nothing',
+    reason: 'an empty document has no effect',
     isSameMeaning: true,
   },
   {
@@ -249,7 +249,7 @@ const REASONS: readonly Reason[] = [
       ((document === 'SecurityProfileConfig' && path === '') ||
         (document === 'VolumeConfig/EPHEMERAL' && (path === '' || path === 'mount'))),
     reason:
-      'Talos 1.14 has more protection in new configs than the library of talhelper 3.1.16; nodes that run keep what they have, and new ones get it',
+      'Talos 1.14 has more protection in new configs than the library of talhelper 3.1.16; only new nodes get these settings',
     isSameMeaning: false,
   },
   {

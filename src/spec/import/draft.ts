@@ -28,7 +28,7 @@ export interface DraftNode {
   readonly name: string;
   readonly role: Role;
   readonly values: PlainMap;
-  /** Applied in order; `shared` ones go to the class when every machine of the role has the same. */
+  /** Patches that move to the role's class if every node of the role has them. They apply before `patches`. */
   readonly sharedPatches: readonly DraftPatch[];
   readonly patches: readonly DraftPatch[];
   /** Imported comments on the node (empty path) and its values. */

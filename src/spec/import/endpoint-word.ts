@@ -18,7 +18,7 @@ export interface ImportedPlane {
  */
 export function importedEndpoint(url: string, planes: readonly ImportedPlane[]): unknown {
   if (!URL.canParse(url))
-    throw new IchorError('invalid-input', `the endpoint ${JSON.stringify(url)} is no URL`, {
+    throw new IchorError('invalid-input', `the endpoint ${JSON.stringify(url)} is not a URL`, {
       hint: 'Write https://HOST:6443 there.',
     });
   const own = planes.flatMap(({ name, ip, documents }) => [

@@ -1,6 +1,6 @@
 /**
- * Values that machines have in common are written once: at the cluster, at the class of their role, or at a class of their own that extends
- * it. So the file stays short, and one change reaches all of them.
+ * Moves values that nodes share to the cluster, to their role's class, or to a new subclass. This keeps the imported file short, and lets one
+ * edit change all those nodes.
  */
 import type { Role } from '../model.ts';
 import { isRecord } from '../patch-facts.ts';
@@ -103,10 +103,7 @@ interface Lifted {
   readonly rest: readonly RankedNode[];
 }
 
-/**
- * The values that all of the machines share, and each machine without them. A single machine gives its class only the values that were set
- * for the role.
- */
+/** Splits the machines' values into shared and remaining ones. For a single machine, only its role's patches count as shared. */
 function lifted(
   machines: readonly RankedNode[],
   keys: readonly string[],

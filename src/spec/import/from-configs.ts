@@ -213,7 +213,7 @@ function addressNotes({ name, config }: ImportedNode): readonly ImportNote[] {
   return [{ kind: 'check', place: config.file, what: `${name} has no address`, reason }];
 }
 
-/** Fallback versions for configs that name none. */
+/** The versions to use if the configs specify none. */
 export const FALLBACK_VERSIONS = { talos: 'v1.13.9', kubernetes: 'v1.36.0' } as const;
 
 function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
@@ -224,7 +224,7 @@ function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
       kind: 'check',
       place: plane.file,
       what: `${key}: ${FALLBACK_VERSIONS[key]}`,
-      reason: 'the config names no image with a version: write the one that runs, or `ichor apply` will change it',
+      reason: 'the config names no image with a version: set the running version, or `ichor apply` will change it',
     }));
 }
 

@@ -203,7 +203,7 @@ function choiceOf(
   return { mac, link, listed: selected === undefined ? entry : withOwnMac(entry) };
 }
 
-/** `mac` in a selector stands for each machine's own, so that a class can have the entry. */
+/** Replaces the selector's MAC address with the placeholder `mac`, so that nodes can share the entry through a class. */
 function withOwnMac(entry: PlainMap): PlainMap {
   const keys = Object.keys(isRecord(entry['selector']) ? entry['selector'] : {});
   return { ...entry, selector: Object.fromEntries(keys.map((key) => [key, 'mac'])) };

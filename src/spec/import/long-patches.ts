@@ -22,7 +22,7 @@ export function withPatchesInFiles(
   const moved = <Holder extends { readonly patches: readonly DraftPatch[] }>(holder: Holder): Holder => ({
     ...holder,
     patches: holder.patches.map((patch) => {
-      // A file is one patch, in which Talos takes each document only once.
+      // Keep multi-document text inline: a file counts as one patch, and Talos allows each document only once per patch.
       if (patch.reference !== undefined || !isLong(patch.text) || /\n---/.test(patch.text)) return patch;
       const path = pathFor(patch.text);
       files.set(path, patch.text);

@@ -105,7 +105,7 @@ export function bootArgumentNotes(machines: readonly MatchboxMachine[]): readonl
       place: 'boot.args',
       what,
       reason:
-        'only the boot from the network had them. Under `image.kernelArgs` the installed system gets them too, by an upgrade',
+        'these arguments applied only to the network boot. Add them to `image.kernelArgs` to give them to the installed system, which takes an upgrade',
     }));
 }
 
@@ -243,7 +243,7 @@ function bootOf(
 ): Pick<MatchboxMachine, 'talos' | 'kernelArgs' | 'arch' | 'server' | 'configPath'> {
   for (const key of ['ignition_id', 'cloud_id'])
     if (asText(profile[key]) !== undefined)
-      note('lost', `${place}: ${key}`, String(profile[key]), 'Talos reads neither');
+      note('lost', `${place}: ${key}`, String(profile[key]), 'Talos reads neither Ignition nor cloud-config');
   const boot = mapAt(profile, 'boot');
   const kernel = asText(boot['kernel']) ?? '';
   const path = URL.canParse(kernel) ? new URL(kernel).pathname : kernel;

@@ -6,7 +6,7 @@ import { FALLBACK_VERSIONS } from './from-configs.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';
 
-/** A patch file that the cluster file keeps is not changed: `check` reports the argument there. */
+/** Skips a config that keeps its original patch files; `check` reports the argument in those files. */
 export function withoutNegatedLabel(config: MachineConfig): {
   readonly config: MachineConfig;
   readonly notes: readonly ImportNote[];

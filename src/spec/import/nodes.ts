@@ -149,7 +149,7 @@ function importedTailscaleFeature(loginServer: unknown, note: Note): PlainMap {
 }
 
 function parsed(text: string, name: string): PlainMap {
-  const json = withoutNulls(parseJsonFile(text, name, 'Correct it there, and import again.'));
+  const json = withoutNulls(parseJsonFile(text, name, 'Correct the JSON file, and import again.'));
   const result = file.safeParse(Array.isArray(json) ? { nodes: json } : json);
   if (!result.success)
     throw new IchorError('invalid-input', `${name}: ${problemsText(result.error)}`, {

@@ -9,7 +9,10 @@ export interface PatchFile {
   readonly text: string;
 }
 
-/** Files are told apart by their names: `all`, `cp`, `work`, a node's name. `changes`: whether a patch would still change that node's config. */
+/**
+ * Assigns each patch file by its name (`all`, `cp`, `work` or a node name). `changes` returns whether a patch would still change a node's
+ * config.
+ */
 export function withPatchFiles(
   made: SpecDraft,
   files: readonly PatchFile[],

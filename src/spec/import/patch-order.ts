@@ -38,7 +38,7 @@ export function leadingPatches(
 function canLead(list: readonly DraftPatch[], patch: DraftPatch, leading: readonly string[]): boolean {
   const keys = list.map(patchKey);
   const at = keys.indexOf(patchKey(patch));
-  // The same patch twice is either intended or a mistake that `check` reports: both stay where they are.
+  // Never move a duplicated patch. The duplicate is either intended, or a mistake that `check` reports.
   if (at < 0 || keys.lastIndexOf(patchKey(patch)) !== at) return false;
   const isMoved = ({ index, key }: { readonly index: number; readonly key: string }): boolean =>
     leading.includes(key) ? index > at : index < at;

@@ -1,6 +1,6 @@
 /**
- * Secrets in the patches of an imported cluster file become `${NAME}`, and `variables` tells where each is found. They stay in clear text
- * only in keys that take no reference, such as an address or a name.
+ * Replaces secrets in imported patches with `${NAME}`, and declares their sources under `variables`. Secrets stay in plaintext only in keys
+ * that accept no reference, such as addresses and names.
  */
 import { parseAllDocuments, visit } from 'yaml';
 import type { ResolvedFeature } from '../node-features.ts';

@@ -64,7 +64,7 @@ export function readTerraform(text: string, name: string): TerraformState {
   });
   if (machines.length === 0)
     throw new IchorError('not-found', `${name} has no machine config that Terraform has applied`, {
-      hint: 'Expected a talos_machine or a talos_machine_configuration_apply of the siderolabs/talos provider. Make the file by `terraform show -json > state.json`, or read the running nodes: `ichor import cluster`.',
+      hint: 'Expected a talos_machine or a talos_machine_configuration_apply of the siderolabs/talos provider. Create the file with `terraform show -json > state.json`, or read the running nodes: `ichor import cluster`.',
     });
   return {
     machines,
@@ -158,7 +158,7 @@ export function leavingTerraform({ owned }: TerraformState): readonly string[] {
 }
 
 function parsed(text: string, name: string): PlainMap {
-  const value = parseJsonFile(text, name, 'Make it by `terraform show -json > state.json`.');
+  const value = parseJsonFile(text, name, 'Create the file with `terraform show -json > state.json`.');
   if (isRecord(value) && isRecord(value['values'])) return value;
   throw new IchorError('invalid-input', `${name} is not what \`terraform show -json\` prints: it has no \`values\``, {
     hint: 'A terraform.tfstate has another form: run `terraform show -json > state.json` in its folder.',

@@ -50,7 +50,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd } = gitOpsOf(cluster);
-  // A chart that the file names may be the umbrella chart itself.
+  // Skip the wrapper check for a custom chart, which may itself be an umbrella chart.
   const unlessOwn = (chart: string | undefined, names: readonly string[]) =>
     chart === undefined ? [...names, 'spec'] : [];
   const ofCni = { key: ['network', 'cni', wants?.product ?? ''], values: wants?.values };
@@ -90,7 +90,7 @@ function nested(wrapper: string): ValuesProblem {
     ...byRule('addon-values-nested'),
     value: wrapper,
     message: `the values under \`${wrapper}\` have no effect, because there is no such top-level value`,
-    hint: 'They were written for an umbrella chart or a whole object. Move the values themselves to the top level.',
+    hint: 'These values are nested as for an umbrella chart or a complete Kubernetes object. Move them to the top level.',
   };
 }
 
@@ -118,7 +118,7 @@ function argoCdProblems({ values, kubernetes }: ValuesContext): readonly ValuesP
     namespace !== 'argocd' &&
       cannotWork(
         'namespaceOverride',
-        'moves it out of the namespace argocd, where Ichor puts its Application and Secrets',
+        'moves Argo CD out of the namespace argocd, where Ichor puts its Application and Secrets',
       ),
     written.get('crds.install') === false &&
       !kubernetes.manifests.some((text) => text.includes('argoproj')) &&

@@ -115,7 +115,7 @@ function checkAddress(
   return found;
 }
 
-/** With a single control plane the VIP never moves, so this works until a second one is added. */
+/** A sole control plane can use the VIP as its own address, because the VIP never moves until a second control plane is added. */
 function isOnlyControlPlane(cluster: LintedCluster, node: NodeSpec): boolean {
   return node.role === 'controlplane' && controlPlanes(cluster).length === 1;
 }
@@ -141,7 +141,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
     severity: isCutOff ? 'error' : 'warning',
     rule: 'gateway-outside-subnet',
     message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}${isCutOff ? ': no node could reach it' : ''}`,
-    hint: 'Correct one of them, or add a route to the gateway itself under `links`.',
+    hint: 'Correct the gateway or the subnet, or add a route to the gateway itself under `links`.',
   } as const;
   return [findingAt(cluster, problem, ['network', 'gateway'])];
 }
@@ -248,7 +248,7 @@ function claimsOf(node: NodeSpec): readonly Claim[] {
   ];
 }
 
-/** A serial with `*` is a pattern, which may well fit several machines. */
+/** Returns the install disk serial for the duplicate check. Skips a serial with `*`, which is a pattern that may match several machines. */
 function diskClaims(node: NodeSpec): readonly Claim[] {
   const serial = node.install.disk?.serial;
   if (serial === undefined || serial.includes('*')) return [];

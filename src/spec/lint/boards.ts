@@ -91,7 +91,7 @@ function optionProblems({ name, options = {} }: Overlay): Found {
     if (!source.endsWith('raspberrypi'))
       return (
         PI_OPTIONS.includes(key) &&
-        warn(`\`${key}\` has no effect on \`${name}\`: only a Raspberry Pi has a config.txt`, 'Remove it.')
+        warn(`\`${key}\` has no effect on \`${name}\`: only a Raspberry Pi has a config.txt`, 'Remove the option.')
       );
     if (!PI_OPTIONS.includes(key))
       return warn(
@@ -99,7 +99,7 @@ function optionProblems({ name, options = {} }: Overlay): Found {
         'Lines for config.txt belong in `configTxtAppend`.',
       );
     if (typeof value !== 'string')
-      return warn(`the overlay option \`${key}\` must be one text`, `Write \`${key}: |\` and the lines below it.`);
+      return warn(`the overlay option \`${key}\` must be a string`, `Write \`${key}: |\` and the lines below it.`);
     return (
       key === 'configTxt' &&
       value !== '' &&
@@ -119,7 +119,7 @@ function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay:
       severity: image.overlay === undefined ? 'error' : 'warning',
       rule: 'two-boards',
       message: `\`${name}\` names the boards ${overlay.name} and ${other}, and an image has one overlay`,
-      hint: 'Keep one.',
+      hint: 'Keep only one board.',
     },
     image.secureboot && {
       ...byRule('board-boot'),

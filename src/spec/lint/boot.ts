@@ -33,14 +33,14 @@ export const bootRules: readonly LintRule[] = [
   },
 ];
 
-/** The config holds the keys of the cluster, and over plain HTTP anybody on the way can read them. */
+/** Warns if the machine config is fetched over plain HTTP, which exposes the cluster's keys on the network. */
 function checkPlainConfig(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return node.image.kernelArgs.flatMap((argument, index) => {
     const url = /^talos\.config=(http:\/\/[^\s?]+)/i.exec(argument)?.[1]?.replace(/\/\/[^/@]*@/, '//');
     if (url === undefined) return [];
     const path = ['nodes', node.name, 'image', 'kernelArgs'];
     const message = `\`${node.name}\` fetches its machine config from ${url}: the keys of the cluster cross the network unencrypted, and anybody can ask for them`;
-    const hint = '`ichor serve config` sends it over TLS, once, and only to that machine.';
+    const hint = '`ichor serve config` sends the config over TLS, once, and only to that machine.';
     const problem = { ...byRule('config-over-http'), message, hint, node: node.name } as const;
     return [findingAt(cluster, problem, [...path, index], path)];
   });
@@ -113,7 +113,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
       {
         key: 'media',
         ...byRule('boot-media-unused'),
-        message: `\`boot.media\` of \`${name}\` says what its stick or ISO carries, and it boots by neither`,
+        message: `\`boot.media\` of \`${name}\` describes a USB stick or ISO, but the node boots from neither`,
         hint: 'Write `primary` or `backup` as usb or iso.',
       },
     ];
@@ -149,14 +149,14 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       key: boot.primary === 'usb' ? 'primary' : 'backup',
       ...byRule('boot-usb-on-vm'),
       message: `\`${name}\` is a virtual machine, which has no USB stick`,
-      hint: 'Write iso.',
+      hint: 'Use `iso` instead of `usb`.',
     });
   if (boot.server === undefined && media.some((medium) => NETWORK.includes(medium)))
     found.push({
       key: 'primary',
       ...byRule('boot-without-server'),
       message: `\`${name}\` boots from the network, but the server is missing`,
-      hint: 'Write `boot: {server: "http://…"}`, or give it to `ichor export netboot --server`.',
+      hint: 'Write `boot: {server: "http://…"}`, or pass the URL to `ichor export netboot --server`.',
     });
   return found;
 }

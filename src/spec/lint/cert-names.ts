@@ -16,7 +16,7 @@ const IN_PATCHES = [['machine', 'certSANs'], ['cluster', 'apiServer', 'certSANs'
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const names = new Set(cluster.configOf(node)?.kubernetes.certSANs);
-  // Names that Ichor adds are validated at their source.
+  // Check only the names that the user wrote. Other rules validate the endpoint and the VIP, which Ichor adds.
   return writtenNames(cluster, node).flatMap(({ name, where }) => {
     const problem = names.has(name) ? problemOf(name) : undefined;
     return problem === undefined ? [] : [{ ...problem, node: node.name, ...(where && { where }) }];
@@ -58,7 +58,7 @@ function problemOf(name: string): Problem | undefined {
       severity: 'error',
       rule: 'cert-name',
       message: `the certificate name ${JSON.stringify(name)} has letters that no certificate can hold: Talos makes no certificate, and its APIs do not start`,
-      hint: hint ?? 'Write the name as DNS has it (xn--…).',
+      hint: hint ?? 'Write the name in Punycode (xn--…).',
     };
   return {
     severity: 'warning',

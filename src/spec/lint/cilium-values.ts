@@ -159,7 +159,9 @@ function addresses(scene: ValuesContext): Found {
 
 function dependencies({ cluster, kubernetes, values }: ValuesContext): Found {
   const needs = (name: string, what: string, isMet: boolean) =>
-    isOn(values, name) && !isMet && cannotWork(name, `needs ${what}`, 'Add that, or remove the value.');
+    isOn(values, name) &&
+    !isMet &&
+    cannotWork(name, `needs ${what}`, 'Add the required setting, or remove this value.');
   const replacesProxy =
     !kubernetes.kubeProxy || isOn(values, 'kubeProxyReplacement') || isOn(values, 'nodePort.enabled');
   const proxied = ['gatewayAPI.enabled', 'ingressController.enabled'];

@@ -24,7 +24,9 @@ function tunnel(port: number): CniPort {
 function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
   const port = Number(values['healthPort'] ?? 4240);
   const health: readonly CniPort[] =
-    values['healthChecking'] === false ? [] : [{ protocol: 'tcp', port, without: 'Cilium reports it as unreachable' }];
+    values['healthChecking'] === false
+      ? []
+      : [{ protocol: 'tcp', port, without: 'Cilium reports the node as unreachable' }];
   // The tunnel runs inside of WireGuard. IPsec has no port.
   if (valueAt(values, 'encryption', 'enabled') === true)
     return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnel(51_871), ...health] : health;

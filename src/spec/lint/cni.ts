@@ -17,7 +17,7 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   // Calico's eBPF data plane replaces kube-proxy.
   if (wants?.product === 'calico' && !kubeProxy && textAt(wants.values, 'calicoNetwork', 'linuxDataplane') !== 'BPF') {
     const message = '`cni: calico` with `kubeProxy: false`: nothing would serve Kubernetes services';
-    const hint = 'Leave kube-proxy on, or take `cni: cilium`, which can replace it.';
+    const hint = 'Leave kube-proxy on, or use `cni: cilium`, which can replace it.';
     return [
       findingAt(cluster, { severity: missingProxySeverity(manifests), rule: 'no-kube-proxy', message, hint }, [
         'network',
@@ -46,7 +46,7 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   ];
 }
 
-/** The config's own manifests may bring a service proxy in place of Talos' kube-proxy. */
+/** A missing kube-proxy is only a warning if the config's manifests appear to install another service proxy. */
 export function missingProxySeverity(manifests: readonly string[]): Finding['severity'] {
   return manifests.some((text) => /kube-(proxy|router)/.test(text)) ? 'warning' : 'error';
 }

@@ -1,4 +1,4 @@
-/** Settings with which etcd or the API server does not start, although Talos takes the config. */
+/** Detects settings that Talos accepts, but that prevent etcd or the API server from starting. */
 import { etcdProblems, etcdValueProblem } from '../../catalog/etcd-arguments.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -65,7 +65,7 @@ function checkEtcd(
 function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }: EffectiveConfig): readonly Finding[] {
   const { access } = kubernetes;
   if (access === undefined) return [];
-  // Seen on 1.14.0. A later release may fill in a default.
+  // This failure was observed on Talos 1.14.0. Later releases may add a default, so they get only a warning.
   const severity = compareVersions(node.talos, '1.14.0') <= 0 ? 'error' : 'warning';
   const without = (kind: string, problem: Pick<Problem, 'severity' | 'message'>): Finding => {
     const hint = `Do not delete ${kind}: its default is what a cluster without further settings needs.`;

@@ -2,7 +2,7 @@
 
 /** Kernel names depend on the order in which disks are detected. */
 const KERNEL_NAME = /^\/dev\/(?:sd|nvme|vd|hd|mmcblk)[^*]*$/;
-/** Links that a file system or a partition table makes: they disappear when the disk is overwritten. */
+/** Matches disk symlinks that come from a file system or partition table, and so disappear when the disk is overwritten. */
 const CONTENT_LINK = /\/dev\/disk\/by-(?:label|uuid|partlabel|partuuid)\/[^"'\s)]*/;
 
 /** How a disk is chosen: by a path, a CEL expression, or the keys of a selector. */
@@ -39,7 +39,7 @@ export function neverMatches({ expression }: DiskChoice): { readonly why: string
   if (/disk\.transport\s*==\s*["']scsi["']/.test(expression))
     return {
       why: 'Talos has no transport named scsi',
-      hint: 'A disk on virtio-scsi has the transport virtio. `ichor discover --output json` shows those of a machine.',
+      hint: 'A disk on virtio-scsi has the transport virtio. `ichor discover --output json` shows the transport of each disk.',
     };
   return undefined;
 }

@@ -36,27 +36,27 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (keys.includes('tpm') && proxmox?.api !== undefined && proxmox.tpm !== true)
     problems.push({
       severity: 'warning',
-      message: `${subject} has a \`tpm\` key, and Ichor makes the virtual machine without a TPM: the volume cannot be made`,
-      hint: 'Write `proxmox: {tpm: true}`, or take a `nodeID` or `kms` key.',
+      message: `${subject} has a \`tpm\` key, but the virtual machine is created without a TPM: Talos cannot create the volume`,
+      hint: 'Write `proxmox: {tpm: true}`, or use a `nodeID` or `kms` key.',
     });
   // Only a signed UKI has the public key of the PCR policy (`internal/pkg/uki`).
   if (keys.includes('tpm') && !image.secureboot && image.installer === undefined)
     problems.push({
       severity: severityOf('tpm'),
       message: `${subject} has a \`tpm\` key, and the image is not one for Secure Boot: Talos cannot seal the key without its signed PCR policy`,
-      hint: 'Write `image: {secureboot: true}`, or take a `nodeID` or `kms` key.',
+      hint: 'Write `image: {secureboot: true}`, or use a `nodeID` or `kms` key.',
     });
   if (keys.includes('nodeID') && identity.uuid !== undefined && !isUuidFitForKey(identity.uuid))
     problems.push({
       severity: severityOf('nodeID'),
       message: `${subject} has a \`nodeID\` key, but Talos refuses to derive one from the UUID ${identity.uuid}: it is too easy to guess`,
-      hint: 'Take another kind of key.',
+      hint: 'Use another kind of key.',
     });
   const hasNoLease = node.platform === 'metal' && !links.some(({ dhcp }) => dhcp);
   if (name === 'STATE' && keys.every((key) => key === 'kms') && hasNoLease)
     problems.push({
       severity: 'warning',
-      message: `${subject} opens only with its KMS, and the node's static network is stored in it: at boot the KMS must be reachable before that network is configured`,
+      message: `${subject} opens only with its KMS, and the node's static network is stored on that volume: at boot the KMS must be reachable before that network is configured`,
       hint: 'Keep a DHCP server on that network, or give the address by the kernel argument `ip=`.',
     });
   return problems;

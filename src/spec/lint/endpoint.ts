@@ -90,7 +90,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
       : `that is the worker \`${worker.name}\`, which has no API server`;
   const hint =
     parseIp(host) === undefined
-      ? 'If it is a load balancer or a DNS record, declare it: {url: …, outside: "what it is"}.'
+      ? 'If the host is a load balancer or a DNS record, declare it: {url: …, outside: "what it is"}.'
       : `Set \`network.vip: ${host}\`, use a control plane's address, or declare what it is: {url: …, outside: "haproxy on nuc"}.`;
   return [
     findingAt(
@@ -107,7 +107,10 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
   ];
 }
 
-/** Talos and its kubelets use the endpoint of the config; kubeconfig, health and certificates use that of the file. */
+/**
+ * Checks that the rendered endpoint matches the cluster file's. Talos and kubelets use the rendered one, while kubeconfigs, health checks and
+ * certificates use the cluster file's.
+ */
 function checkSame(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { url } = cluster.endpoint;
   const used = cluster.configOf(node)?.kubernetes.endpoint;
@@ -115,7 +118,7 @@ function checkSame(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const problem = {
     ...byRule('endpoint-differs'),
     message: `\`${node.name}\` uses the endpoint ${used}, and this file names ${url}, which Ichor and kubeconfigs use`,
-    hint: 'Write the common one as `endpoint`, and remove the patch. If the machine uses another one on purpose, ignore this.',
+    hint: 'Set `endpoint` to the URL that all nodes should use, and remove the patch. Ignore this warning if the difference is intended.',
     node: node.name,
   } as const;
   const config = [['cluster', 'controlPlane', 'endpoint'], ['endpoint']];
@@ -138,7 +141,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
     const problem = {
       ...byRule('vip-without-layer-2'),
       message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
-      hint: 'Put it on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
+      hint: 'Put the VIP on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
       node: node.name,
     } as const;
     const config = [['link'], ['machine', 'network', 'interfaces']];
@@ -190,7 +193,7 @@ function checkTailnet(cluster: LintedCluster): readonly Finding[] {
       {
         ...byRule('endpoint-on-tailnet'),
         message,
-        hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for people.',
+        hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for remote clients.',
       },
       ['endpoint', 'url'],
       ['endpoint'],

@@ -68,7 +68,7 @@ function problemOf(
       message: `has an address of another family than the services ${list}: ${isCertain ? '' : 'unless the network supplies one, '}its kubelet would find no address for the node, and never start`,
       hint: wanted.includes('ipv4')
         ? `For IPv6 alone write \`pods: ${IPV6_RANGES.pods}\` and \`services: ${IPV6_RANGES.services}\` under \`network\`; for both families two ranges of each.`
-        : 'Take ranges of the family that the nodes have, or two of each for both.',
+        : 'Use pod and service ranges in the nodes’ IP family. For dual-stack, list one range per family under each key.',
     };
   }
   if (node.role !== 'controlplane' || first === undefined || known.includes(first)) return undefined;

@@ -36,7 +36,8 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
     const lookup = findFeature(feature.name);
     if (lookup.kind === 'unknown') {
       const known = FEATURES.map(({ name }) => name).join(', ');
-      const hint = lookup.nearest === undefined ? `It knows ${known}.` : `Did you mean \`${lookup.nearest}\`?`;
+      const hint =
+        lookup.nearest === undefined ? `The known features are ${known}.` : `Did you mean \`${lookup.nearest}\`?`;
       return [
         findingAt(
           cluster,
@@ -131,7 +132,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
       featureFinding(cluster, feature, {
         ...byRule('feature-install'),
         message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
-        hint: hasChart ? 'Leave it out.' : 'Leave it out, or name a chart: `chart: …`.',
+        hint: hasChart ? 'Remove `version`.' : 'Remove the unused keys, or name a chart: `chart: …`.',
         option: 'install',
       }),
     ];
@@ -140,7 +141,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
 
 const CONTAINERD_PART = '/etc/cri/conf.d/20-customization.part';
 
-/** Two entries for the one file keep a node from coming up. */
+/** Reports a patch that writes the same containerd file as a feature. Two entries for that file prevent the node from booting. */
 function checkContainerd(cluster: LintedCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const writers = containerdWriters(cluster, node);
@@ -153,7 +154,7 @@ function checkContainerd(cluster: LintedCluster): readonly Finding[] {
           {
             ...byRule('cri-reserved'),
             message: `a patch of \`${node.name}\` writes ${CONTAINERD_PART}, which feature \`${writers.join('`, `')}\` writes as well: with two entries for it the node does not come up`,
-            hint: 'Leave one of them out.',
+            hint: 'Remove either the patch or the feature.',
             node: node.name,
             ...(where && { where }),
           } satisfies Finding,

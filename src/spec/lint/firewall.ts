@@ -46,7 +46,12 @@ const NEEDS: readonly Need[] = [
   { protocol: 'tcp', port: 2379, on: 'controlplane', from: 'controlplane', without: 'no control plane can join etcd' },
   { protocol: 'tcp', port: 2380, on: 'controlplane', from: 'controlplane', without: 'etcd loses its members' },
   { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', without: 'workers get no certificate' },
-  { protocol: 'tcp', port: 50_000, from: 'controlplane', without: 'talosctl does not reach it by an endpoint' },
+  {
+    protocol: 'tcp',
+    port: 50_000,
+    from: 'controlplane',
+    without: 'talosctl cannot reach the node through a control plane',
+  },
   { protocol: 'tcp', port: 10_250, from: 'controlplane', without: '`kubectl logs` and `kubectl exec` fail' },
 ];
 
@@ -85,7 +90,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
     return {
       ...byRule('firewall-closes-port'),
       message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${without}`,
-      hint: 'Open it with a NetworkRuleConfig. Connections that are open stay, so the fault shows only later.',
+      hint: 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.',
       node: node.name,
       ...(where && { where }),
     };
@@ -120,7 +125,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
       return {
         ...byRule('firewall-drops-answers'),
         message: `the firewall rule ${name} of \`${node.name}\` covers the ports of its own connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} the answers of ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not name`,
-        hint: `Leave ${EPHEMERAL.low}-${EPHEMERAL.high} out of it, or block by default (NetworkDefaultActionConfig): then answers always pass.`,
+        hint: `Leave ${EPHEMERAL.low}-${EPHEMERAL.high} out of the rule, or block by default (NetworkDefaultActionConfig), which always allows replies.`,
         node: node.name,
         ...(where && { where }),
       };

@@ -106,7 +106,7 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
           severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',
           rule: 'gateway-out-of-reach',
           message: `the gateway ${gateway} of \`${node.name}\` is in no network of its link ${describeSelector(link.selector)} (${link.addresses.join(', ')}): ${effect}`,
-          hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before it.',
+          hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before this route.',
           node: node.name,
           ...(where && { where }),
         } satisfies Finding;

@@ -1,4 +1,4 @@
-/** The GitOps tool that Ichor installs. */
+/** Lint rules for the GitOps tool that Ichor installs. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -20,7 +20,7 @@ function checkTools(cluster: Cluster): readonly Finding[] {
   const { argocd, flux } = gitOpsOf(cluster);
   if (argocd === undefined || flux === undefined) return [];
   const message = '`gitops` names both Argo CD and Flux, and Ichor installs only one tool';
-  const hint = 'Leave one out. The other one can install it from Git.';
+  const hint = 'Keep only one tool under `gitops`. That tool can install the other from Git.';
   return [findingAt(cluster, { ...byRule('gitops-tools'), message, hint }, ['gitops'])];
 }
 
@@ -32,7 +32,7 @@ function checkSeededCni(cluster: Cluster): readonly Finding[] {
   const message =
     'a HelmRelease of this CNI in Git would install over its manifests, and Flux removes the CNI when that fails and `install.remediation.retries` is set';
   const hint =
-    'If Git has one: write `install: {strategy: {name: RetryOnFailure}}` into it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
+    'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
   return [findingAt(cluster, { ...byRule('flux-removes-cni'), message, hint }, ['network', 'cni'])];
 }
 
@@ -42,7 +42,7 @@ function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   const key = argocd.values === undefined ? Object.keys(argocd.mirror ?? {})[0] : 'values';
   if (key === undefined) return [];
   const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the chart of Argo CD, and \`manifests\` are installed in its place`;
-  const hint = 'Leave one out. To change what the manifests say, change them.';
+  const hint = 'Remove either `manifests` or the chart settings. To customise manifests, edit them directly.';
   return [findingAt(cluster, { ...byRule('gitops-values'), message, hint }, ['gitops', 'argocd', key])];
 }
 
@@ -101,7 +101,10 @@ function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): read
     ];
   if (password !== undefined && username === undefined && !/^\w+:\/\/[^/]+@/.test(repo))
     return [
-      lacks('Flux refuses a `password` without a `username`', 'Write `username`; for a token, most hosts take `git`.'),
+      lacks(
+        'Flux refuses a `password` without a `username`',
+        'Write `username`; for a token, most hosts accept `git`.',
+      ),
     ];
   if (sshKey === undefined) return [];
   const unused = lacks(

@@ -20,7 +20,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const problem = {
     ...byRule('hostname-in-patch'),
     message: `a patch of \`${node.name}\` sets the host name ${JSON.stringify(name)}, but ${clash}`,
-    hint: 'Leave it out, or rename the node.',
+    hint: 'Remove the host name from the patch, or rename the node.',
     node: node.name,
   } as const;
   const config = [['machine', 'network', 'hostname'], ['hostname']];

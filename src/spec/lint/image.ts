@@ -108,7 +108,7 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
     ? ({
         severity: 'warning',
         rule: 'guest-agent',
-        message: `\`${node.name}\` has the guest agent device, but its image has no qemu-guest-agent: Proxmox waits for an answer, and does not know its address`,
+        message: `\`${node.name}\` has the guest agent device, but its image has no qemu-guest-agent: Proxmox waits for an answer, and does not know the VM's address`,
         hint: 'Add `hardware: [qemu]`, or take `agent: true` out.',
       } as const)
     : ({

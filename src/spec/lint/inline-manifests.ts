@@ -25,7 +25,7 @@ function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: Pat
     const where = document.place(path);
     return {
       ...byRule('manifest-not-yaml'),
-      message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would make none of its objects`,
+      message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would create none of its objects`,
       hint: 'Look for an open bracket or quote, and for wrong indentation.',
       node: node.name,
       ...(where && { where }),

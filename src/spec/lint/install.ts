@@ -127,7 +127,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
   if (lacksNvme(cluster, node) && isNvmeOnly(choice))
     return {
       ...byRule('install-disk-on-vm'),
-      message: `\`${node.name}\` is a virtual machine on Proxmox VE and would install to an NVMe disk. It has one only if the host passes one through; without, it stays in maintenance`,
+      message: `\`${node.name}\` is a virtual machine on Proxmox VE and would install to an NVMe disk. Unless the host passes an NVMe disk through, the VM stays in maintenance mode`,
       hint: 'Write `install: {disk: virtio}`.',
     };
   const device = kernelNameIn(choice);
@@ -137,7 +137,7 @@ function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskCh
     return undefined;
   return {
     ...byRule('install-disk-by-name'),
-    message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without it stays in maintenance without an error message`,
+    message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without that device stays in maintenance without an error message`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -171,7 +171,7 @@ function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: P
       severity: isForGrub ? 'warning' : 'error',
       rule: 'kernel-args-ignored',
       message,
-      hint: 'Move them to `image: {kernelArgs: […]}`.',
+      hint: 'Move the arguments to `image: {kernelArgs: […]}`.',
       node: node.name,
       ...(where && { where }),
     },
@@ -187,7 +187,7 @@ function extensions(node: NodeSpec, document: PatchDocument): readonly Finding[]
     {
       ...byRule('install-extensions-ignored'),
       message,
-      hint: 'Name them under `hardware`, `features` or `image: {extensions: […]}`.',
+      hint: 'List the extensions under `hardware`, `features` or `image: {extensions: […]}`.',
       node: node.name,
       ...(where && { where }),
     },
@@ -203,7 +203,7 @@ function extensionFiles(node: NodeSpec, document: PatchDocument): readonly Findi
       {
         ...byRule('file-without-effect'),
         message: `the file ${path} does nothing: Talos reads no list of extensions from disk`,
-        hint: 'Name them under `hardware` or `image: {extensions: […]}`.',
+        hint: 'List the extensions under `hardware` or `image: {extensions: […]}`.',
         node: node.name,
         ...(where && { where }),
       } satisfies Finding,

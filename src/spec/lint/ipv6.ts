@@ -18,7 +18,7 @@ type Found = readonly ((Problem & { readonly config?: readonly Path[]; readonly 
 interface Addressing {
   readonly node: NodeSpec;
   readonly config: EffectiveConfig;
-  /** The addresses that the file shows. */
+  /** The node's addresses that are known from the cluster file. */
   readonly addresses: readonly string[];
   /** DHCP or the platform may add IPv4 addresses. Routers may always add IPv6 addresses. */
   readonly mayGetIpv4: boolean;
@@ -114,7 +114,7 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
       own.size === 1 &&
       !mayGetIpv4 && {
         ...common,
-        // Many networks announce an IPv6 prefix.
+        // A missing IPv6 address is only a notice, because many routers advertise an IPv6 prefix.
         severity: own.has(true) ? 'warning' : 'notice',
         message: `the cluster is dual-stack, and \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both to reach other nodes`,
         hint: 'Add the address and a default route under `links`.',
@@ -134,7 +134,7 @@ function emptyFilters({ node, config, addresses, mayGetIpv4 }: Addressing): Foun
   ];
   return filters.map(({ user, subnets, config: paths }) => {
     const included = subnets.filter((subnet) => !subnet.startsWith('!'));
-    // `depends-on-extension` reports a tailnet.
+    // Skip tailnet subnets, which the `depends-on-extension` rule reports.
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
     return (
       !addresses.some((ip) => passesSubnetFilter(ip, subnets)) && {

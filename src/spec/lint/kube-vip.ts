@@ -115,7 +115,7 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     const problem = {
       ...byRule('kube-vip'),
       message: `\`${node.name}\` would take the VIP ${vip} for its own address while kube-vip has it there: ${open.join(' and ')} ${plural(open.length, 'lets', 'let')} it in`,
-      hint: `Write "!${vip}" as the last entry there: Talos does not know that kube-vip shares this address.`,
+      hint: `Write "!${vip}" as the last entry of each subnet list: Talos does not know that kube-vip shares this address.`,
       node: node.name,
     } as const;
     return [

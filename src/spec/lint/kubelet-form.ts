@@ -31,7 +31,7 @@ function withoutDocument(
     return warning(node, discarded.place([]), {
       rule: 'kubelet-config-deleted',
       message: `this KubeletConfig has no effect on \`${node.name}\`: a later patch deletes the document`,
-      hint: 'Write its settings under `machine.kubelet`.',
+      hint: 'Write the kubelet settings under `machine.kubelet`.',
     });
   if (documents.some(({ value }) => valueAt(value, 'machine', 'kubelet', SECCOMP) !== undefined)) return [];
   return warning(node, deletion.place([]), {

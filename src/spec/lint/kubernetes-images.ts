@@ -54,7 +54,7 @@ function problemOf(node: NodeSpec, whose: string, image: string): Problem | unde
   const tag = /.*:v([^@]*)/s.exec(image)?.[1];
   // Another rule reports problems of `kubernetes` itself.
   if (tag === node.kubernetes.replace(/^v/, '')) return undefined;
-  const hint = `Give it the tag ${node.kubernetes}, before the digest if there is one, or take it out: it follows from \`kubernetes\`.`;
+  const hint = `Give the image the tag ${node.kubernetes}, before the digest if there is one, or remove the image so that its version comes from \`kubernetes\`.`;
   const version = tag === undefined ? undefined : tryParseVersion(tag);
   if (tag === undefined || version === undefined)
     return {

@@ -35,7 +35,7 @@ function checkParts(cluster: ConfiguredCluster): readonly Finding[] {
             severity: isCertain ? 'error' : 'warning',
             rule: 'argument-refused',
             message: `${PARTS[component].name} of \`${node.name}\` ${isCertain ? 'does' : 'will most likely'} not start with ${message}`,
-            hint: 'Correct it in the patch, or take it out.',
+            hint: 'Correct or remove the setting in the patch.',
             node: node.name,
           },
           {

@@ -96,7 +96,7 @@ function cniWarnings({ network: { cni } }: ConfiguredCluster, { mesh }: Effectiv
       valueAt(values, 'encryption', 'enabled') === true && {
         rule: 'kubespan-cni',
         message: 'both Cilium and KubeSpan encrypt the traffic between nodes, and each takes a part of the MTU',
-        hint: 'Keep one of them.',
+        hint: 'Turn off either Cilium’s encryption or KubeSpan.',
       },
   ];
 }

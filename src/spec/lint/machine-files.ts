@@ -60,7 +60,7 @@ function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): rea
         ? 'Talos refuses the second, and the node does not come up'
         : 'the last entry overwrites the others';
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
-    const hint = 'Make one file of the two; lists of files are joined, not merged by path.';
+    const hint = 'Combine the two entries into one. File lists are concatenated, not merged by path.';
     return [
       nodeFinding(
         node,
@@ -99,7 +99,7 @@ function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undef
   return {
     ...byRule('file-outside-var'),
     message: `the file ${path} of \`${node.name}\` cannot be created: Talos makes new files under /var only, and its boot fails, again and again`,
-    hint: 'Put it under /var. `op: overwrite` replaces a file that Talos has there.',
+    hint: 'Put the file under /var, or use `op: overwrite` to replace an existing Talos file.',
   };
 }
 
@@ -107,7 +107,7 @@ function containerdProblem(node: NodeSpec, path: string): Problem | undefined {
   if (!WHOLE_CONTAINERD.includes(path)) return undefined;
   return {
     ...byRule('cri-config-replaced'),
-    message: `a patch of \`${node.name}\` replaces containerd's whole configuration, ${path}: it stays the same when a later Talos brings another one, and containerd may then not start`,
+    message: `a patch of \`${node.name}\` replaces containerd's whole configuration, ${path}: Talos upgrades will not update that file, and containerd may then not start`,
     hint: `Write only the differences, into ${CONTAINERD_PART}.`,
   };
 }

@@ -28,12 +28,14 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
   if (meta.length === 0) return [];
   const twice = meta.find(({ key }, index) => meta.findIndex((other) => other.key === key) < index);
   if (twice !== undefined)
-    return [invalid(`META key ${twice.key} is set twice`, 'Keep one. `image.staticAddress` sets key 10.')];
+    return [
+      invalid(`META key ${twice.key} is set twice`, 'Set each META key only once. `image.staticAddress` sets key 10.'),
+    ];
   if ((boot.media?.schematic ?? image.schematic) !== undefined)
     return [
       invalid(
         'META values cannot be added to a schematic that is named by its id',
-        'List its extensions instead of the id.',
+        'List the schematic’s extensions instead of the id.',
       ),
     ];
   try {
@@ -41,7 +43,7 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
     const text = metaNetworkText(node);
     return text === undefined ? [] : networkProblems(node, text);
   } catch (reason) {
-    return [invalid(messageOf(reason), 'Correct it: Talos would ignore the whole value.')];
+    return [invalid(messageOf(reason), 'Correct the META value, or Talos will ignore all of it.')];
   }
 }
 
@@ -55,7 +57,7 @@ function networkProblems({ platform, image, address }: NodeSpec, text: string): 
       {
         ...byRule('meta-platform'),
         message: `Talos reads META key 10 only on the platform metal, not on ${platform}`,
-        hint: 'Remove it. A `nocloud` VM on Proxmox gets its address from the cloud-init drive.',
+        hint: 'Remove META key 10. A `nocloud` VM on Proxmox gets its address from the cloud-init drive.',
       },
     ];
   const network = parsePlatformNetwork(text);

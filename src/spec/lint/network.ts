@@ -67,7 +67,7 @@ function checkStaticBesideDhcp(
     return atLink(cluster, node, link, {
       ...byRule('static-beside-dhcp'),
       message: `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
-      hint: 'Set `dhcp: false` there, or leave the static address out.',
+      hint: 'Set `dhcp: false` on that link, or leave the static address out.',
     });
   });
   const bootIp = node.image.kernelArgs.find((argument) => /^ip=\d/.test(argument));
@@ -96,7 +96,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     node.meta?.some(({ key }) => key === 10) === true;
   const isReached = hasBootAddress || links.some((link) => link.dhcp || link.addresses.length > 0);
   return links.flatMap((link) => {
-    // A name and a MAC may mean one and the same card.
+    // A link selected by name may be the same card as another link selected by MAC.
     const twin = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
     const unless =
       twin !== undefined
@@ -189,7 +189,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
         atLink(cluster, node, link, {
           ...byRule('link-name-unlikely'),
           message,
-          hint: 'Choose it by `mac`, or add the kernel argument net.ifnames=0.',
+          hint: 'Select the link by `mac`, or add the kernel argument net.ifnames=0.',
         }),
       ];
     }
@@ -199,7 +199,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
       atLink(cluster, node, link, {
         ...byRule('link-pinned-by-name'),
         message,
-        hint: 'Choose it by `mac`, or by a selector such as {physical: true}.',
+        hint: 'Select the link by `mac`, or by a selector such as {physical: true}.',
       }),
     ];
   });
@@ -233,7 +233,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       ? ['give Tailscale the flag: `features: {tailscale: {extraArgs: [--netfilter-mode=nodivert]}}`']
       : []),
   ];
-  const hint = parts.length === 0 ? 'Better use another range for the LAN.' : `${capital(parts.join(', and '))}.`;
+  const hint = parts.length === 0 ? 'If possible, use another range for the LAN.' : `${capital(parts.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
 }
@@ -249,7 +249,10 @@ function capital(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-/** The tailnet starts after etcd and needs the internet. A deleted auth key has cost a cluster its quorum for an hour. */
+/**
+ * Warns if etcd or the kubelet uses a tailnet address. The tailnet starts after etcd and needs the internet; a deleted auth key has cost a
+ * cluster its quorum for an hour.
+ */
 function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { subnet } = cluster.network;
   const isLan = (cidr: string): boolean => subnet !== undefined && isInside(cidr.split('/')[0] ?? '', subnet);
@@ -267,7 +270,7 @@ function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Findi
         if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
         const who = path.includes('etcd') ? 'etcd' : 'the kubelet';
         const where = document.place(path);
-        const message = `${who} of \`${node.name}\` is to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is good`;
+        const message = `${who} of \`${node.name}\` is to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
         found.push({
           // Such clusters work, but only while the tailnet is up.
           ...byRule('depends-on-extension'),
@@ -336,7 +339,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   if (plane === undefined || kubernetes === undefined || kubernetes.kubeProxy) return [];
   if (kubernetes.cni.kind === 'flannel') {
     const message = '`kubeProxy: false` with flannel: nothing would serve Kubernetes services';
-    const hint = 'Leave kube-proxy on, or take a CNI that replaces it (`cni: cilium`).';
+    const hint = 'Leave kube-proxy on, or use a CNI that replaces it (`cni: cilium`).';
     return [
       findingIn(
         cluster,

@@ -39,7 +39,7 @@ function noEffectFindings(
       .filter((path) => cluster.originOf([...under, ...path]) !== undefined)
       .map((path) => {
         const message = `\`${path.join('.')}\` has no effect${node === undefined ? '' : ` on \`${node}\``}: ${why}`;
-        const problem = { ...byRule('no-effect'), message, hint: 'Leave it out.' } as const;
+        const problem = { ...byRule('no-effect'), message, hint: 'Remove the key.' } as const;
         return findingAt(cluster, { ...problem, ...(node !== undefined && { node }) }, [...under, ...path]);
       }),
   );

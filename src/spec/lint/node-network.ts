@@ -10,7 +10,10 @@ import type { PatchDocument } from '../patch-facts.ts';
 import type { LintedCluster } from './rule.ts';
 import { firstSourcePosition } from './rule.ts';
 
-/** Nodes also get addresses and routes from the platform. On bare metal that is META or a kernel argument, which `unmanaged` allows for. */
+/**
+ * True if the node may get addresses and routes from outside its machine config: from the platform, or with `unmanaged` links from META or a
+ * kernel argument.
+ */
 export function hasPlatformNetwork({ platform, hasUnmanagedLinks }: NodeSpec): boolean {
   return platform !== 'metal' || hasUnmanagedLinks === true;
 }

@@ -9,7 +9,7 @@ import { findingAt, type LintRule } from './rule.ts';
 
 export const notActedOnRule: LintRule = { name: 'keys that have no effect yet', check: checkFeatures };
 
-/** Parts of a feature outside of image and machine config. */
+/** Reports features that need more than the image and machine config provide. */
 function checkFeatures(cluster: Cluster): readonly Finding[] {
   const names = cluster.features.flatMap(({ name, options }) => {
     if (addonInstallOptions(options) !== undefined) return [];

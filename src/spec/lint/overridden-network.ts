@@ -24,9 +24,9 @@ export function checkOverridden(
   ];
 }
 
-export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Write this into the patch that has the network of the node, or take both out.`;
+export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Move this setting into the node's network patch, or remove both patches.`;
 
-/** A VIP and DHCP are documents of their own, which name the link by its alias. */
+/** Reports VIP and DHCP documents that refer to the primary link's alias after a patch has deleted that alias. */
 function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
   const link = links.find(({ selector }) => selector.kind === 'name' && selector.name === PRIMARY_ALIAS);
   const keys = [
@@ -75,7 +75,8 @@ function checkAddressOverride(
   if (gateway === undefined || gateways.length === 0 || gateways.some((one) => isSame(one, gateway))) return [];
   if (node.links.some(({ routes }) => routes.length > 0)) {
     const message = `\`gateway\` ${gateway} has no effect on \`${node.name}\`: its default route leads to ${gateways.join(', ')} instead`;
-    const hint = 'A default route under `links` replaces `gateway`. For both, write both there.';
+    const hint =
+      'A default route under `links` replaces `gateway`. To use both gateways, list both routes under `links`.';
     return [{ ...overriddenAt(cluster, node, link), message, hint }];
   }
   return overridden('gateway', gateway, gateways);

@@ -37,7 +37,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
     const message =
       'this patch file is encrypted by SOPS; Ichor does not decrypt patches, so Talos would get the ciphertext';
     const hint =
-      'Keep the patch readable with `${NAME}` for each secret, and name its place under `variables`: `NAME: {sops: "FILE#KEY"}`.';
+      'Keep the patch readable with `${NAME}` for each secret, and declare the secret’s source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
     return [{ ...byRule('patch-encrypted'), message, hint, ...(where && { where }) } satisfies Finding];
   });
   const broken = cluster.patchesOf(node).broken.map(
@@ -66,7 +66,8 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
     }
     const where = document.place([]);
     const message = `\`${node.name}\` has this patch twice (also at ${placeText(other.place([]))}): Talos appends lists, so every item in them is there twice`;
-    const hint = 'Keep it at the level that reaches all machines that need it: cluster, class or node.';
+    const hint =
+      'Keep one copy of the patch, at the level that covers all machines that need it: cluster, class or node.';
     return [
       {
         ...byRule('patch-repeated'),
@@ -102,7 +103,7 @@ function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
 
 const EVICTION_SIGNALS = ['memory.available', 'nodefs.available', 'nodefs.inodesFree', 'imagefs.available'];
 
-/** The map replaces all of the kubelet's default values, not only those that it names. */
+/** Warns about a partial `evictionHard`, because that map replaces all of the kubelet's default thresholds. */
 function checkEviction(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return cluster.patchesOf(node).documents.flatMap((document) => {
     const path =
@@ -147,7 +148,7 @@ function checkEtcdArguments(cluster: LintedCluster): readonly Finding[] {
       {
         ...byRule('etcd-args-differ'),
         message,
-        hint: 'Put it into a patch of the class of all control planes.',
+        hint: 'Set the argument in a class patch that all control planes share.',
       },
       ['nodes', odd?.node.name ?? '', 'patches'],
     );

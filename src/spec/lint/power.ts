@@ -43,7 +43,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
       warn('power-address', 'address', 'has no valid address', 'Write HOST, HOST:PORT or a URL, without a login.'),
     kind === 'ipmi' &&
       fingerprint !== undefined &&
-      warn('no-effect', 'fingerprint', 'has a fingerprint, but IPMI has no certificates', 'Remove it.'),
+      warn('no-effect', 'fingerprint', 'has a fingerprint, but IPMI has no certificates', 'Remove `fingerprint`.'),
     kind !== 'ipmi' &&
       fingerprint !== undefined &&
       !/^[\da-f]{64}$/.test(fingerprint) &&
@@ -51,7 +51,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
         'power-fingerprint',
         'fingerprint',
         'has a fingerprint that is not a SHA-256 hash',
-        `\`ichor power status ${node}\` prints the one that the device shows.`,
+        `\`ichor power status ${node}\` prints the device's fingerprint.`,
       ),
     (isInsecure === true || isOpen) &&
       warn(
@@ -94,14 +94,14 @@ function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly 
       ...byRule('power-wol-without-mac'),
       path: ['wol'],
       message: `\`${name}\` has Wake-on-LAN, but no \`mac\` to send it to`,
-      hint: 'Write the MAC address of its wired port.',
+      hint: 'Write the MAC address of the node’s wired port.',
     });
   if ((power.shelly ?? power.tasmota) !== undefined && !canPowerOnUnattended(power))
     found.push({
       ...byRule('power-stays-off'),
       path: [power.shelly === undefined ? 'tasmota' : 'shelly'],
-      message: `the plug of \`${name}\` can cut its power, but nothing starts it again`,
-      hint: 'Set "restore on AC power loss" to "on" in its firmware and write `acRestore: true`, or add `wol: true`.',
+      message: `the plug of \`${name}\` can cut its power, but nothing starts the machine again`,
+      hint: 'Set "restore on AC power loss" to "on" in the machine’s firmware and write `acRestore: true`, or add `wol: true`.',
     });
   return found;
 }

@@ -78,8 +78,8 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
     if (ip === undefined || range === undefined) return [];
     const others = cluster.configOf(node)?.links.flatMap(({ addresses }) => addresses.map(ipOf)) ?? [];
     if (others.some((other) => !taken.some(({ cidr }) => isInside(other, cidr)))) return [];
-    const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}: Talos takes no such address for a node, and its kubelet never starts`;
-    const hint = 'Give the node another address, or Kubernetes another range before the cluster is made.';
+    const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}: Talos never uses such an address as the node IP, so the kubelet never starts`;
+    const hint = 'Give the node another address, or change the range before you create the cluster.';
     return [
       findingAt(cluster, { ...byRule('address-in-range'), message, hint, node: node.name }, [
         'nodes',
@@ -111,7 +111,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
       .map(({ what, cidr, origin: place, nodes }) => {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
-          ? `the ${what} ${cidr} lies in ${name}: Talos takes no such address for a node, and no kubelet starts`
+          ? `the ${what} ${cidr} lies in ${name}: Talos never uses such an address as a node IP, so no kubelet starts`
           : `the ${what} ${cidr} and ${name} overlap: machines of your network with an address in both are not reached from the nodes, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
@@ -273,7 +273,7 @@ function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
       : `the pod range ${cidr} has room for ${room} nodes of a /${mask} each, and there are ${cluster.nodes.length}: the others would get none, and never be Ready with a CNI that uses it`;
     const hint = isWide
       ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
-      : 'Take a wider range, or narrower slices by `node-cidr-mask-size` of the controller manager.';
+      : 'Use a larger pod range, or give each node a smaller subnet with the controller manager’s `node-cidr-mask-size`.';
     // A CNI with its own IPAM ignores the pod CIDR that Kubernetes assigns to a node.
     const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';
     const rule = isWide ? 'pod-range-too-large' : 'pod-range-too-small';

@@ -29,10 +29,7 @@ export const referenceRules: readonly LintRule[] = [
   },
 ];
 
-/**
- * With a misspelt platform the factory would be asked for an image that it does not have, and the machine would count as one that needs no
- * install disk.
- */
+/** Reports an unknown platform. A typo would request an image that the Image Factory lacks, and would skip the install disk check. */
 function checkPlatformName(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (PLATFORMS.includes(node.platform)) return [];
   const close = nearest(node.platform, PLATFORMS);
@@ -43,7 +40,7 @@ function checkPlatformName(cluster: LintedCluster, node: NodeSpec): readonly Fin
         severity: isNewerThanCatalogue(node.talos) ? 'warning' : 'error',
         rule: 'unknown-platform',
         message: `Talos has no platform \`${node.platform}\``,
-        hint: close === undefined ? `It has ${PLATFORMS.join(', ')}.` : `Did you mean \`${close}\`?`,
+        hint: close === undefined ? `The platforms are ${PLATFORMS.join(', ')}.` : `Did you mean \`${close}\`?`,
         node: node.name,
       },
       ['nodes', node.name, 'platform'],
@@ -71,7 +68,7 @@ function checkContainer(cluster: LintedCluster, node: NodeSpec): readonly Findin
         {
           ...byRule('not-in-container'),
           message: `\`${key}\` has no effect on \`${node.name}\`: a container has no hardware, disks or installer`,
-          hint: 'Leave it out. A container is found by its address, and runs the image that its runtime gives it.',
+          hint: 'Remove the key. A container is found by its address, and runs the image that its runtime gives it.',
           node: node.name,
         },
         ['nodes', node.name, key],

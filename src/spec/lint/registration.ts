@@ -77,7 +77,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
   const severity = 'warning';
   const rule = 'label-refused';
   const hint =
-    'Use a key of your own domain, or set it with kubectl once the node has joined: the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
+    'Use a key of your own domain, or set the label with kubectl once the node has joined. Otherwise the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
   const say = (label: string): string =>
     `a worker may not give itself the label ${label}: Kubernetes refuses it, and with it all that Talos writes to the Node of \`${node.name}\`, labels, annotations and the cordon`;
   // Labels that a later patch deletes do not reach the node.
@@ -110,7 +110,7 @@ function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[]
       {
         ...byRule('taint-refused'),
         message,
-        hint: 'Write them under `taints:`.',
+        hint: 'Write the taints under `taints:`.',
         node: node.name,
         ...(where && { where }),
       } satisfies Finding,

@@ -42,7 +42,7 @@ export function otherAddressProblem(
   if (own === undefined) return undefined;
   const isPinned = 'node-ip' in config.kubernetes.parts.kubelet.args;
   const kubelet = isPinned ? undefined : lowerAllowedAddress(own, offered.kubelet, config.nodeSubnets);
-  // With subnets, etcd announces every address in them.
+  // If `advertisedSubnets` is set, etcd advertises every matching address instead of choosing one.
   const choosesOne = node.role === 'controlplane' && config.etcdSubnets.length === 0;
   const etcd = choosesOne ? lowerAllowedAddress(own, offered.etcd, []) : undefined;
   if (kubelet === undefined && etcd === undefined) return undefined;
@@ -55,7 +55,7 @@ export function otherAddressProblem(
   return {
     ...byRule('other-node-address'),
     message: `\`${node.name}\` has the address ${own}, but ${uses.map(({ what }) => what).join(' and ')}: Talos takes the lowest address of a node`,
-    hint: `Set ${uses.map(({ key }) => key).join(' and ')} by patch, to subnets that hold only the address that is meant.`,
+    hint: `Set ${uses.map(({ key }) => key).join(' and ')} by patch, to subnets that contain only the intended address.`,
     node: node.name,
   };
 }

@@ -59,7 +59,10 @@ function isWritten(value: unknown): boolean {
   return (typeof value === 'string' && value !== '') || typeof value === 'number' || typeof value === 'bigint';
 }
 
-/** These keys accept only literal text. Credentials in them work, but anyone who reads the file can see them. */
+/**
+ * Warns about credentials in URLs and kernel arguments. These keys do not support secret references, so anyone who reads the cluster file can
+ * see the credentials.
+ */
 function checkAddresses(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
   const { manifests = [], chart, mirror } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
@@ -88,13 +91,13 @@ function embeddedSecretFindings(cluster: LintedCluster, text: string, path: Path
   const [secret] = secretsByForm(text);
   if (secret === undefined) return [];
   const message = `${secret.what} is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
-  const hint = FORMED_HINTS[String(path[0])] ?? 'Take it out, or keep this file private.';
+  const hint = FORMED_HINTS[String(path[0])] ?? 'Remove the secret, or keep this file private.';
   const problem = { severity: 'warning', rule: 'secret-as-text', message, hint } as const;
   return [findingAt(cluster, path[0] === 'nodes' ? { ...problem, node: String(path[1]) } : problem, path)];
 }
 
 const FORMED_HINTS: Readonly<Record<string, string>> = {
-  gitops: 'Write it under `credentials`, as a reference.',
+  gitops: 'Write the secret under `credentials`, as a reference.',
   gates: 'Use a `command` gate, which can read the secret from the environment.',
 };
 
@@ -109,7 +112,8 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
       return secrets.map(({ what, path }) => {
         const where = document.place(path);
         const message = `${what} is in a patch as plain text: everybody who can read the repository can read it`;
-        const hint = 'Write `${NAME}` there, and under `variables` where the secret is: `NAME: {sops: "FILE#KEY"}`.';
+        const hint =
+          'Replace the secret with `${NAME}`, and declare its source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
         return {
           ...byRule('secret-in-patch'),
           message,
@@ -137,7 +141,7 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
         ] as const,
     ),
   ];
-  const hint = 'Keep it in a Secret of the cluster, and name that one in the values.';
+  const hint = 'Store the value in a Kubernetes Secret, and refer to that Secret in the chart values.';
   return all.flatMap(([root, values]) => [
     ...secretsIn(values, []).map(({ what, path }) => {
       const message = `${what} is in the values of a chart as plain text: everybody who can read the repository can read it`;

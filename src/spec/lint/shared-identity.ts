@@ -1,4 +1,4 @@
-/** Identities that many machines have: a config with the cluster's keys could be sent to another machine, which then installs over its disk. */
+/** Detects MACs, UUIDs and serials that many machines share. The wrong machine could receive the cluster's keys and overwrite its disk. */
 import { whyMacIsShared, whyMacMoves, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
@@ -23,7 +23,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     ...(serial === undefined ? [] : [{ key: 'serial', text: serial, why: whySerialIsShared(serial) }]),
   ];
   if (vmid !== undefined || values.some(({ why }) => why === undefined)) return [];
-  // An adapter may be the only network card of a machine, and stay in it.
+  // A removable adapter's MAC is only a warning, because the adapter may be the machine's only card and never be moved.
   const adapter = values.find(({ key, text }) => key === 'mac' && whyMacMoves(text) !== undefined);
   const told = adapter ?? values[0];
   if (told === undefined) return [];
@@ -32,7 +32,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     severity: adapter === undefined ? 'error' : 'warning',
     rule: 'shared-identity',
     message: `\`${node.name}\` is identified only by ${key} ${text}, but ${why}: another machine could get its config with the cluster's keys, and lose its data`,
-    hint: 'Give it a `mac` of a built-in network card, or a `uuid` or `serial` of its own; `ichor discover` lists what each machine has.',
+    hint: 'Give the node the `mac` of a built-in network card, or a `uuid` or `serial` of its own; `ichor discover` lists what each machine has.',
     node: node.name,
   } as const;
   return [findingAt(cluster, problem, ['nodes', node.name, key], ['nodes', node.name])];

@@ -16,7 +16,7 @@ export const tailnetAddressRule: ConfigRule = {
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 
-/** Extensions that give a node an address of `CGNAT`. */
+/** The extensions that give a node an address in 100.64.0.0/10. */
 const TAILNETS = ['tailscale', 'netbird'];
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
@@ -35,8 +35,8 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (open.length === 0) return [];
   const problem = {
     ...byRule('depends-on-extension'),
-    message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos takes the lowest one, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key lapsed, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
-    hint: `Write it as \`features: {${name}: …}\`, which keeps both on the LAN, or set machine.kubelet.nodeIP.validSubnets${open.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
+    message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos takes the lowest one, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
+    hint: `Use \`features: {${name}: …}\`, which keeps etcd and the kubelet on the LAN, or set machine.kubelet.nodeIP.validSubnets${open.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
     node: node.name,
   } as const;
   const spec = [

@@ -71,7 +71,7 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
   const message =
     node.address.kind === 'dhcp' && node.dnsName === undefined
-      ? `node \`${node.name}\` cannot be found by itself: its address comes from DHCP, and it has neither mac, uuid, serial nor a VM id. A running one is reached by \`--at ${node.name}=ADDRESS\`; a new one gets no config until it has one of them`
+      ? `node \`${node.name}\` cannot be found by itself: its address comes from DHCP, and it has neither mac, uuid, serial nor a VM id. A running one is reached by \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
       : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
   return [
     findingAt(
@@ -80,7 +80,7 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
         severity: 'warning',
         rule: 'no-identity',
         message,
-        hint: 'Give it `mac`, `uuid` or `serial`; `ichor discover` lists what is there.',
+        hint: 'Give the node a `mac`, `uuid` or `serial`; `ichor discover` lists these values.',
         node: node.name,
       },
       ['nodes', node.name],

@@ -10,7 +10,7 @@ export interface ValuesContext {
   readonly cluster: ConfiguredCluster;
   /** The settings of the first control plane, with its patches. */
   readonly kubernetes: EffectiveKubernetes;
-  /** The values of the file, without those that Ichor adds. */
+  /** The add-on values from the cluster file, without Ichor's defaults. */
   readonly values: Fields;
 }
 

@@ -46,7 +46,7 @@ export function crowdedHost(
 function checkSpread(cluster: LintedCluster): readonly Finding[] {
   const message = crowdedHost(cluster, ({ proxmox }) => proxmox?.host);
   if (message === undefined) return [];
-  const hint = 'Give each its own `proxmox.node`, or give all of them a list of hosts.';
+  const hint = 'Give each control plane its own `proxmox.node`, or give all of them a list of hosts.';
   const name = controlPlanes(cluster).find(({ proxmox }) => proxmox !== undefined)?.name ?? '';
   return [findingAt(cluster, { ...byRule('vm-one-host'), message, hint }, ['nodes', name, 'proxmox'])];
 }
@@ -77,7 +77,7 @@ function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
       {
         ...byRule('vm-not-made'),
         message: `\`proxmox\` names no \`url\`: Ichor makes no virtual machine for ${left.map(({ name }) => name).join(', ')}, and changes none`,
-        hint: 'This is right if you or Terraform make them. If not, write `url` and `token`: docs/guide/proxmox.md.',
+        hint: 'Ignore this if you or Terraform create the VMs. Otherwise set `url` and `token`: docs/guide/proxmox.md.',
       },
       ['nodes', first.name, 'proxmox'],
     ),
@@ -102,7 +102,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       key: 'url',
       ...byRule('vm-incomplete'),
       message: `the virtual machine of \`${node.name}\` cannot be made: \`proxmox\` lacks ${missing.join(', ')}`,
-      hint: 'Write them on the node or its class, or take `url` out if the machine is made by other means.',
+      hint: 'Set the missing keys on the node or its class, or remove `url` if the VM is created outside Ichor.',
     });
   if (node.platform !== 'nocloud' && node.platform !== 'metal')
     found.push({
@@ -123,7 +123,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       severity: 'warning',
       rule: 'vm-platform',
       message: `\`${node.name}\` boots a metal image, which takes no address from Proxmox: until it has its config it needs a DHCP server`,
-      hint: 'Write `platform: nocloud`: such an image has its address from the first moment.',
+      hint: 'Write `platform: nocloud`: the VM then gets its address from Proxmox at first boot.',
     });
   for (const { key, why } of vm.ignored ?? [])
     found.push({
@@ -148,7 +148,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
   if (cpu !== undefined && OLD_PROCESSORS.test(cpu))
     found.push({
       key: 'cpu',
-      // The tool that makes the VM can add the missing processor flags.
+      // Only a warning if another tool creates the VM, because that tool may add the missing CPU flags.
       severity: vm.api === undefined ? 'warning' : 'error',
       rule: 'vm-cpu',
       message: `\`${name}\` gets the processor ${cpu}, on which Talos does not start: it needs x86-64-v2`,
@@ -172,7 +172,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
   return found;
 }
 
-/** People often mix up memory and balloon. */
+/** Checks the minimum memory and `balloon`, which users often confuse with `memory`. */
 function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): readonly VmProblem[] {
   const { memoryBytes: memory, balloonBytes: balloon = 0n } = vm;
   const least = LEAST_MEMORY[role];
@@ -190,7 +190,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       severity: 'error',
       rule: 'vm-balloon',
       message: `\`${name}\` has a \`balloon\` above its \`memory\`: the balloon is its minimum, and it never gets more than \`memory\``,
-      hint: 'Exchange the two, or leave `balloon` out.',
+      hint: 'Swap the values of `balloon` and `memory`, or leave `balloon` out.',
     });
   else if (balloon > 0n)
     found.push({

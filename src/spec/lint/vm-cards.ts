@@ -35,7 +35,7 @@ function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): reado
       {
         ...byRule('vm-nic-mac'),
         message,
-        hint: 'Leave `mac` out, or give each card its own that starts with 02.',
+        hint: 'Leave `mac` out, or give each card a unique MAC that starts with 02.',
       },
     ];
   });
@@ -47,7 +47,7 @@ function checkMtus(node: NodeSpec): readonly Problem[] {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
     if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
     const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card takes at most ${limit}`;
-    return [{ ...byRule('vm-mtu'), message, hint: 'Set `mtu` only under `proxmox`: the link takes it over.' }];
+    return [{ ...byRule('vm-mtu'), message, hint: 'Set `mtu` only under `proxmox`: the link inherits that MTU.' }];
   });
 }
 

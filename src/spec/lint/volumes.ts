@@ -42,7 +42,7 @@ function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVol
   const path = ['nodes', node.name, 'volumes', volume.name];
   const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, so Talos cannot create it`;
   const hint =
-    'Write which disk it is on: `disk: system` for the one that Talos is on, `disk: nvme`, or a selector from `ichor discover`.';
+    'Set the volume’s disk: `disk: system` for the install disk, `disk: nvme`, or a selector from `ichor discover`.';
   const problem = { ...byRule('volume-without-disk'), message, hint, node: node.name } as const;
   return [findingAt(cluster, problem, [...path, 'disk'], path, ['nodes', node.name])];
 }
@@ -81,7 +81,7 @@ function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Pr
   if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
   return {
     ...byRule('volume-disk-by-name'),
-    message: `volume \`${name}\` of \`${node.name}\` takes ${device}: such names change with the order in which disks are found, and the volume is then made on another disk`,
+    message: `volume \`${name}\` of \`${node.name}\` takes ${device}: such names change with the order in which disks are found, and the volume may then be created on the wrong disk`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -90,7 +90,7 @@ function onNvme(cluster: ConfiguredCluster, node: NodeSpec, { name, match }: Eff
   if (match === undefined || !lacksNvme(cluster, node) || !isNvmeOnly({ expression: match })) return undefined;
   return {
     ...byRule('volume-disk-on-vm'),
-    message: `volume \`${name}\` of \`${node.name}\` wants an NVMe disk, and a virtual machine on Proxmox VE has one only if one of the host's is passed through: without, the volume is never made`,
+    message: `volume \`${name}\` of \`${node.name}\` wants an NVMe disk, and a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
     hint: 'A disk of the virtual machine is `disk: virtio`; the one that Talos is on is `disk: system`.',
   };
 }
@@ -100,12 +100,15 @@ function neverMatchesProblem(node: NodeSpec, { name, match }: EffectiveVolume): 
   if (never === undefined) return undefined;
   return {
     ...byRule('volume-disk-never'),
-    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${never.why}. The volume is never made`,
+    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${never.why}. The volume is never created`,
     hint: never.hint,
   };
 }
 
-/** EPHEMERAL is made before all other volumes, and takes all free space up to its maximum (block/internal/volumes `CompareVolumeConfigs`). */
+/**
+ * Reports a volume on the system disk if EPHEMERAL has no size limit. Talos creates EPHEMERAL first and lets it fill the disk
+ * (block/internal/volumes `CompareVolumeConfigs`).
+ */
 function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveConfig): Problem | undefined {
   const ephemeral = config.volumes.find(({ kind, name }) => kind === 'VolumeConfig' && name === 'EPHEMERAL');
   const isElsewhere = ephemeral?.match !== undefined && !takesSystemDisk(ephemeral.match, config);
@@ -115,7 +118,7 @@ function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveC
   return {
     ...byRule('ephemeral-takes-all'),
     message: `volume \`${volume.name}\` of \`${node.name}\` is on the disk of Talos, and EPHEMERAL has no \`maxSize\`: it takes the whole disk before any volume is made`,
-    hint: 'Give it one: `volumes: {EPHEMERAL: {maxSize: 100GB}}`.',
+    hint: 'Limit the size of EPHEMERAL: `volumes: {EPHEMERAL: {maxSize: 100GB}}`.',
   };
 }
 

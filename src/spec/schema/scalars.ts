@@ -110,7 +110,7 @@ export const referenceOrText = z.union([secretReference, z.string()], REFERENCE_
 /** Any map, passed through to Talos unchanged. */
 export const freeMap = z.record(z.string(), z.unknown(), 'expected a map');
 
-/** Files are read by `values-files.ts`. */
+/** Chart values, given inline or as file paths. `values-files.ts` reads the files. */
 export const chartValues = z.union(
   [freeMap, z.string(), z.array(z.union([freeMap, z.string()]))],
   'expected a map, the path of a values file, or a list of both',

@@ -206,7 +206,7 @@ const COMPARISON = /(>=|<=|!=|>|<|=)?\s*v?(\d+\.\d+\.\d+(?:-[\w.]+)?)/g;
  */
 function satisfies(text: string, constraint: string): boolean {
   const version = tryParseVersion(text);
-  if (version === undefined) throw new IchorError('invalid-input', `${JSON.stringify(text)} is no version`);
+  if (version === undefined) throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a version`);
   if (!/^[\s,|]*$/.test(constraint.replaceAll(COMPARISON, '')))
     throw new IchorError('unsupported', 'it compares only with whole versions, such as `>= 1.14.0-0`');
   return constraint.split('||').some((all) =>

@@ -72,7 +72,7 @@ function piecesOf(template: string): readonly Piece[] {
     requireSteps(pieces.length);
     line += template.slice(at, start).split('\n').length - 1;
     const match = new RegExp(ACTION).exec(template.slice(start, start + LONGEST_ACTION));
-    if (match === null) throw new TemplateError({ text: '…', line }, 'it is not closed within 64 KiB');
+    if (match === null) throw new TemplateError({ text: '…', line }, 'the action is not closed within 64 KiB');
     const text = textTo(start);
     pieces.push(match[1] === undefined ? text : text.trimEnd(), { text: (match[2] ?? '').trim(), line });
     line += match[0].split('\n').length - 1;

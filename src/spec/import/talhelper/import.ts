@@ -166,8 +166,8 @@ function sharedVip(project: Project, nodes: readonly NamedNode[]): string | unde
 }
 
 /**
- * Patches of the cluster that give the same result when they are applied before those of group and node, as Ichor does; talhelper applies
- * them last.
+ * Returns the cluster patches that can run before group and node patches without changing the result. Ichor applies cluster patches first, and
+ * talhelper last.
  */
 function leadingPatches(project: Project, bundle: SecretsBundle): readonly PatchSource[] {
   const commutes = (first: readonly PatchSource[]): boolean =>

@@ -44,9 +44,9 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
   const primary = primaryOf(devices, address);
   const reserved = isIp ? { reserved: address } : 'dhcp';
   if (primary === undefined) {
-    // Tunnels alone tell nothing about the network card, but they must be kept.
+    // The node has no physical link configured, but any WireGuard tunnels must still be imported.
     const tunnels = isDocumented ? devices.flatMap(devicePatches) : interfacesPatch(node, 'tunnels');
-    // A link document ends Talos' default DHCP, which Ichor would otherwise put back.
+    // If a patch has a link document, default DHCP is off. Mark the address `unmanaged`, so that Ichor does not turn DHCP back on.
     const texts = [...tunnels, ...node.groupPatches, ...node.patches, ...project.patches].map(({ text }) => text);
     const isPatched = texts.some((text) =>
       [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => endsDefaultDhcp(kind)),

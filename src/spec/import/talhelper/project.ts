@@ -138,7 +138,7 @@ async function readTalconfig(
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
   const plain = withoutComments(found.text, file);
   const [root] = plainDocuments(variables.filled(plain, file));
-  if (!isRecord(root)) throw new IchorError('invalid-input', `${file} is no talhelper file: expected a map of keys`);
+  if (!isRecord(root)) throw new IchorError('invalid-input', `${file} is not a talhelper file: expected a map of keys`);
   return { root, comments: commentsOf(found.text), referring: firstDocument(variables.referring(plain)) };
 }
 
@@ -221,7 +221,7 @@ class ProjectReading {
         place: last,
         what: 'its variables',
         reason:
-          'Ichor takes them from the environment, as talhelper does; with an encrypted talenv file, run `sops exec-env talenv.sops.yaml "ichor plan"`',
+          'Ichor reads these variables from the environment, as talhelper does; with an encrypted talenv file, run `sops exec-env talenv.sops.yaml "ichor plan"`',
       });
     return last;
   }
@@ -241,7 +241,7 @@ class ProjectReading {
     return foreign.reduce<PlainMap>((rest, path) => recordOf(withoutField(rest, path)), map);
   }
 
-  /** talhelper 2 had a default; 3 refuses the file. */
+  /** Returns Talos' default Kubernetes version, for a project that sets none. talhelper 2 allowed that, but talhelper 3 rejects it. */
   defaultKubernetes(talos: string): string {
     const range = kubernetesRange(talos);
     const version = range.default ?? `${range.newest}.0`;

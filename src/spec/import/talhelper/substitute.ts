@@ -31,7 +31,7 @@ export function parseVariables(text: string): Variables {
         'invalid-input',
         `the variable ${name} is a block of several lines, which talhelper does not read`,
         {
-          hint: 'Write it in double quotes on one line, with \\n for each line break.',
+          hint: 'Write the value in double quotes on one line, with \\n for each line break.',
         },
       );
     const value = unquoted(written);

@@ -22,7 +22,7 @@ const FIELDS: Readonly<Record<string, string>> = {
 const PREFIXES = ['Machine', 'Cluster', 'Network', 'Install', 'Kubelet', 'Device'];
 
 export function renderGoTemplate(template: string, legacy: PlainMap, place: string): string {
-  const hint = 'Write its value there (`talhelper genconfig` shows it), then import again.';
+  const hint = 'Replace the template with its output (`talhelper genconfig` shows it), then import again.';
   return runTemplate(template, { data: legacy, place, hint, field: fieldOf }).text;
 }
 

@@ -47,7 +47,7 @@ export function runTopfTemplate(file: TopfFile, { data, env, secrets }: Template
   return runTemplate(file.text, {
     data: data[side],
     place: file.name,
-    hint: 'Write its value there (`topf render` shows it), or use `ichor import cluster`.',
+    hint: 'Replace the template with its output (`topf render` shows it), or use `ichor import cluster`.',
     functions: { env: (name) => secrets.environment(goText(name), env[goText(name)])[side] },
   });
 }
@@ -101,7 +101,7 @@ export function keptPatch(
       : isInstaller(document, path),
   );
   if (plainDocuments(text).length === 0) return undefined;
-  // Ichor applies a file as one patch, in which Talos takes each document once.
+  // Reference the file only if its documents are distinct, because Talos allows each document only once per patch.
   const isOnePatch = new Set(documents.map(documentName)).size === documents.length;
   if (text === file.text && isOnePatch && !isTemplate(file) && file.encrypted === undefined)
     return { text, reference: `@${file.path}` };
