@@ -43,4 +43,4 @@ const PROGRAM_HINTS: Readonly<Record<string, string>> = {
   talosctl: 'Write -- before the arguments for talosctl: `ichor talosctl NODE -- get members -o yaml`.',
   kubectl: 'Write -- before the arguments for kubectl: `ichor kubectl -- get pods -A`.',
 };
-const HELP_HINT = 'The command with --help shows its arguments and flags.';
+const HELP_HINT = 'Run the command with --help to see its arguments and flags.';

@@ -74,7 +74,7 @@ function reportFindings(context: IchorContext, findings: readonly Finding[], isB
   const { heldWarnings } = context;
   if (heldWarnings !== undefined && !isBroken) {
     const keyOf = ({ rule, message }: Finding): string => `${rule} ${message}`;
-    // An operation may check the configs twice.
+    // Deduplicate the warnings, since an operation may check the configs twice.
     const known = new Set(heldWarnings.map(keyOf));
     heldWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
   } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, stderrColours(context)));
@@ -84,7 +84,7 @@ function reportFindings(context: IchorContext, findings: readonly Finding[], isB
 export function namedFile(flags: FileFlags, argument: string | undefined): string | undefined {
   if (flags.file === undefined || argument === undefined) return flags.file ?? argument;
   throw new IchorError('invalid-input', `two cluster files are named: ${argument} and --file ${flags.file}`, {
-    hint: 'Name one.',
+    hint: 'Name only one cluster file.',
   });
 }
 

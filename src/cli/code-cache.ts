@@ -52,7 +52,7 @@ function isOwn(path: string): boolean {
   }
 }
 
-/** A checksum is enough against damage. */
+/** Computes a CRC32 of the build and the code, which is enough to detect corruption. */
 function digestOf(code: Buffer, build: string): Buffer {
   const digest = Buffer.alloc(DIGEST_BYTES);
   digest.writeUInt32BE(crc32(code, crc32(build)));

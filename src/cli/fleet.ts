@@ -65,7 +65,10 @@ async function applyInTurn<Flags extends FleetFlags>(
     const rest = members.slice(index + 1);
     say(context, `Stopped at ${member.name}.${rest.length === 0 ? '' : ` Not applied: ${namesOf(rest)}.`}`);
     if (exit === 2 || exit === 4)
-      say(context, `Here a consent names its cluster: --confirm ${member.name}/ACTION:SUBJECT.`);
+      say(
+        context,
+        `With several clusters, each consent must name its cluster: --confirm ${member.name}/ACTION:SUBJECT.`,
+      );
     throw new Exit(exit);
   }
 }
@@ -131,7 +134,7 @@ function refuseFlags(flags: FleetFlags): void {
   const given = FOR_ONE_CLUSTER.find((name) => Boolean(Reflect.get(flags, name)));
   if (given !== undefined)
     throw new IchorError('invalid-input', `--${given} is for one cluster`, {
-      hint: 'Name one cluster file, or leave it out.',
+      hint: `Name one cluster file, or remove --${given}.`,
     });
 }
 

@@ -30,13 +30,13 @@ export async function writeObservationFile(cwd: string, file: string, content: O
   );
 }
 
-/** A node takes 10 to 13 KB. */
+/** The size limit for an observation file. Each node adds 10 to 13 KB. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 export function readObservationFile(cwd: string, file: string, cluster: string): ObservationFile {
   const refuse = (why: string): never => {
     throw new IchorError('invalid-input', `${file} is not an observation that this version of Ichor can read: ${why}`, {
-      hint: 'Make one with `ichor status --out FILE`.',
+      hint: 'Save an observation with `ichor status --out FILE`.',
     });
   };
   let value: unknown;

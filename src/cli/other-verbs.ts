@@ -5,13 +5,13 @@ const EQUIVALENTS: Readonly<Record<string, string>> = {
     'Write the new version as `talos:` into the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
   'upgrade-k8s':
     'Write the new version as `kubernetes:` into the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
-  bootstrap: '`ichor apply` bootstraps etcd once, when it is certain that there is none.',
+  bootstrap: '`ichor apply` bootstraps etcd once, when it is certain that etcd does not exist yet.',
   health: '`ichor status` shows the health of the nodes and of the cluster.',
   'apply-config': '`ichor apply` sends each node its config; `ichor plan` shows what it would do.',
-  gen: '`ichor config generate` and `ichor secrets generate` do it without a cluster file; with one, `ichor render`.',
-  machineconfig: '`ichor config patch`, `generate`, `validate` and `migrate` do it.',
+  gen: '`ichor config generate` and `ichor secrets generate` work without a cluster file. With a cluster file, use `ichor render`.',
+  machineconfig: '`ichor config patch`, `generate`, `validate` and `migrate` work on machine configs.',
   validate: '`ichor check` looks at a cluster file, `ichor config validate` at a machine config.',
-  service: '`ichor services NODE` lists them.',
+  service: '`ichor services NODE` lists the services of a node.',
   disks: '`ichor discover` lists machines with their disks.',
   genconfig:
     '`ichor render` prints the configs, `ichor export configs` writes them. A talconfig.yaml becomes a cluster file with `ichor import talhelper`.',

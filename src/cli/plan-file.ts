@@ -9,7 +9,7 @@ import type { Plan } from '../lifecycle/core/index.ts';
 export async function readPlanFile(cwd: string, file: string): Promise<Plan> {
   const refuse = (why: string): never => {
     throw new IchorError('invalid-input', `${file} is not a plan that this version of Ichor can run: ${why}`, {
-      hint: 'Make one with `ichor plan --out FILE`.',
+      hint: 'Save a new plan with `ichor plan --out FILE`.',
     });
   };
   let value: unknown;

@@ -12,7 +12,7 @@ import { say } from './output.ts';
 
 export function createProcessContext(): IchorContext {
   const interrupt = new AbortController();
-  // Every open call adds a listener, so hundreds are normal.
+  // Disable Node's listener limit: every open call adds a listener, so hundreds are normal.
   setMaxListeners(0, interrupt.signal);
   let interrupts = 0;
   const guests = new Set<ChildProcess>();

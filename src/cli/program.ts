@@ -23,7 +23,7 @@ const CACHE_WRITING_COMMANDS: ReadonlySet<string | undefined> = new Set(['check'
 export function loadProgram(folder: URL, words: readonly string[]): Program {
   const path = fileURLToPath(new URL('program.cjs', folder));
   const require = isSingleExecutable() ? embeddedRequire(path) : createRequire(path);
-  // The files of the other commands require this one, and must get the same instance.
+  // Register program.cjs in the require cache, so that lazily loaded commands get the same instance.
   const module = new Module(path);
   require.cache[path] = module;
   compile(path, CACHE_WRITING_COMMANDS.has(words[0])).runInThisContext()(

@@ -58,7 +58,7 @@ function givenToken({ env }: Host): string | undefined {
     'invalid-input',
     'ICHOR_UI_TOKEN is invalid: it needs 16 or more letters, digits or characters of .~+/=-_',
     {
-      hint: 'Make one with `openssl rand -hex 24`.',
+      hint: 'Generate a token with `openssl rand -hex 24`.',
     },
   );
 }
@@ -66,7 +66,7 @@ function givenToken({ env }: Host): string | undefined {
 function hostName(text: string): string {
   if (/^[\w.-]+$/.test(text)) return text.toLowerCase();
   throw new IchorError('invalid-input', `--allow-host ${text} is not a host name`, {
-    hint: 'Write it without scheme, port and wildcard: ichor.example.org.',
+    hint: 'Write the host name without a scheme, port or wildcard: ichor.example.org.',
   });
 }
 

@@ -17,7 +17,7 @@ export function openSurroundings(context: IchorContext, flags: WorldFlags): Surr
  * its boot server would hand simulated kernels to real machines.
  */
 export function requireOwnNetwork(hint: string): void {
-  // Unlike /proc/1/ns/net, this file can be seen without root. Each namespace has its own.
+  // Identify the namespace by the inode of /proc/PID/net/dev. Unlike /proc/1/ns/net, that file is visible without root.
   const namespaceOf = (process: string): number | undefined => {
     try {
       return statSync(`/proc/${process}/net/dev`).ino;
@@ -27,5 +27,5 @@ export function requireOwnNetwork(hint: string): void {
   };
   const own = namespaceOf('self');
   if (own === undefined || own === namespaceOf('1'))
-    throw new IchorError('refused', 'simulated machines boot only from a network of their own', { hint });
+    throw new IchorError('refused', 'simulated machines can netboot only in a separate network namespace', { hint });
 }

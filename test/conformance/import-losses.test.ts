@@ -116,7 +116,7 @@ describe('topf', () => {
   it('a bundle that git-crypt has locked does not stop the import', async () => {
     const { report } = await imported({ ...project(), 'secrets.yaml': '\0GITCRYPT\0\0' }, 'topf');
 
-    expect(report).toContain('secrets.yaml: it is used as it is, and could not be opened now');
+    expect(report).toContain('secrets.yaml: the bundle is used unchanged, but could not be opened now');
   });
 
   it('a bundle of vals references stays in use', async () => {

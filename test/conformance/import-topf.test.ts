@@ -88,7 +88,7 @@ it.each([
 });
 
 it.each([
-  ['talosctl', 'main.tf', /Terraform or OpenTofu project\. If the cluster runs, `ichor import cluster/],
+  ['talosctl', 'main.tf', /Terraform or OpenTofu project\. If the cluster is running, `ichor import cluster/],
   ['talhelper', 'Chart.yaml', /talm project.*`ichor import cluster/],
   ['topf', 'talconfig.yaml', /Use `ichor import talhelper`/],
   ['matchbox', 'node.yaml.j2', /project of templates.*`ichor import cluster/],

@@ -115,7 +115,7 @@ test.each([
   ['talos', LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
   ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer of cp fixes the version'],
   ['cilium', 'network: { cni: cilium }', 0, 'none is known to run'],
-  ['cillium', CILIUM, 1, 'It has talos, kubernetes, cilium'],
+  ['cillium', CILIUM, 1, 'The components are talos, kubernetes, cilium'],
 ])('--write leaves %s alone with %s', async (name, variation, exit, why) => {
   const { run, read } = project(variedFile(variation));
 
@@ -140,7 +140,7 @@ test('without a network it says how old its knowledge is', async () => {
 test.each([
   ['me:hunter2@charts.example/private', { from: 'live' }],
   ['you:hunter2@charts.example/private', { from: 'built-in', failure: 'it answered with HTTP status 401' }],
-  ['charts.example/portal', { from: 'built-in', failure: 'its answer has no list of these versions' }],
+  ['charts.example/portal', { from: 'built-in', failure: 'its response is not a valid version list' }],
 ])(
   'the mirror %s is asked in place of the public repository, and no login is shown or saved',
   async (mirror, knowledge) => {

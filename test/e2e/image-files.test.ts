@@ -264,7 +264,7 @@ process.stdout.write(JSON.stringify(listing));
     expect(code, stderr).toBe(0);
     const written = JSON.parse(stdout);
     expect(written).toMatchObject({ v: 1, node: 'cp-1', device, wasReadFromDevice: true });
-    expect(stderr).toMatch(/All that is on it will be lost[^]*written 100 %[^]*read back 100 %/);
+    expect(stderr).toMatch(/All data on this device will be lost[^]*written 100 %[^]*read back 100 %/);
     const onStick = readFileSync(device).subarray(0, written.sizeBytes);
     expect(createHash('sha256').update(onStick).digest('hex')).toBe(written.sha256);
   });

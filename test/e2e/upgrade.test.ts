@@ -96,7 +96,7 @@ describe('a running cluster whose file changes', () => {
     expect(text.stdout).toMatch(/cp-2 cp-3 cp-1 +drain, install the new image, reboot +one at a time/);
     expect(one.plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-2']);
     expect(diff.code).toBe(2);
-    expect(diff.stdout.match(/takes an upgrade/g)).toHaveLength(3);
+    expect(diff.stdout.match(/needs an upgrade/g)).toHaveLength(3);
   });
 
   // @proves S1-6 S1-21

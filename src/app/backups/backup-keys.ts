@@ -19,7 +19,7 @@ import { identitiesOf, bundleFile } from '../credentials/secrets.ts';
 /** The sources of a restored cluster's encryption keys. */
 export interface KeySource {
   readonly bundle: SecretsBundle;
-  /** The cluster's patches may set further keys. */
+  /** The cluster, whose patches may set encryption keys beyond those in the bundle. */
   readonly cluster: Cluster | undefined;
 }
 
@@ -43,7 +43,7 @@ export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Pro
   return tryDecryptionKeys(used, referenced) === 'missing' ? tryDecryptionKeys(used, keys) : 'untried';
 }
 
-/** A file that cannot be rendered provides no key. That must not keep etcd from being saved. */
+/** Returns the encryption keys in the rendered configs, or none if rendering fails. A render error must not block the backup. */
 async function renderKeys(cluster: Cluster, bundle: SecretsBundle): Promise<readonly DecryptionKey[]> {
   const { renderAll } = await import('../../observe/machine-config/render-nodes.ts');
   try {

@@ -52,7 +52,7 @@ export function localFolder({ name }: Cluster, { stateFolder, volume }: BackupEn
   return join(volume ?? stateFolder, 'snapshots', toPathSegment(name));
 }
 
-/** Automatic copies go to the state folder. A pod without a volume would lose them there, and puts them below `backup.to`. */
+/** Opens the destination for automatic etcd copies: the state folder, or a path below `backup.to` in a pod that has no volume. */
 export async function openPlaceForCopies(
   host: Host,
   cluster: Cluster,
@@ -84,7 +84,7 @@ function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): st
 function lostWithPod({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',
-    `a copy of the etcd of ${name} would be lost with this pod: name an S3 bucket in \`backup.to\`, or mount a volume and name it in ICHOR_VOLUME`,
+    `the etcd backup of ${name} would be lost with this pod: name an S3 bucket in \`backup.to\`, or mount a volume and name it in ICHOR_VOLUME`,
   );
 }
 
@@ -151,6 +151,6 @@ async function credential(host: Host, cluster: Cluster | undefined, key: keyof t
   const value = host.env[VARIABLES[key]];
   if (value) return value;
   throw new IchorError('secret-unavailable', `there are no credentials for S3: ${VARIABLES[key]} is not set`, {
-    hint: `Set it, or write \`backup.s3.${key}\` in the cluster file.`,
+    hint: `Set ${VARIABLES[key]}, or write \`backup.s3.${key}\` in the cluster file.`,
   });
 }

@@ -58,7 +58,7 @@ export async function pruneBackups(
   }
   if (!pruned.some(({ keptAs }) => keptAs.includes(NEWEST_GOOD)))
     throw new IchorError('failed', `no backup in ${place.locate()} is good`, {
-      hint: 'Nothing was deleted. Take a new one with `ichor backup`.',
+      hint: 'Nothing was deleted. Take a new backup with `ichor backup`.',
     });
   for (const [index, backup] of pruned.entries()) {
     if (backup.keptAs.length > 0 || isDryRun) continue;

@@ -51,7 +51,7 @@ export async function rehearseRestore(
   return { servedBy: served?.version, objects, decrypted, notChecked };
 }
 
-/** The value that etcd has served, unless that Secret was deleted or written with another key since. */
+/** Replaces the key's sample with the value that etcd served, unless that Secret has since been deleted or encrypted with another key. */
 function asServed(used: UsedKey, served: Served | undefined): UsedKey {
   const value = served?.values.get(used.sample.key);
   const isSame = value?.includes(`:${used.name}:`) === true;
@@ -72,8 +72,8 @@ async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Pro
 }
 
 /**
- * The backup's own bundle comes first, because after a disaster there may be no other. The one beside the cluster file comes second.
- * Undefined if there is neither; rejects if none decrypts the Secrets.
+ * Picks the bundle that decrypts the Secrets. Tries the backup's own bundle first, since a disaster may leave no other, then the cluster
+ * file's. Undefined if neither exists; rejects if neither decrypts.
  */
 async function chooseKeys(
   host: Host,

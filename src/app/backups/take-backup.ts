@@ -103,7 +103,7 @@ export async function takeAutomaticCopy(
   if (manifest.missingKey === undefined) return location;
   const error = new MissingKeyError(location, cluster.secrets, manifest.missingKey);
   if (occasion.isBeforeRecovery !== true) throw error;
-  // A restore may rightly run with the older bundle that its backup holds.
+  // Only warn: a restore may legitimately use the older bundle from its backup.
   host.say(`warning: ${error.message}. Keep the newer bundle if you may need that data.`);
   return location;
 }

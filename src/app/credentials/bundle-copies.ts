@@ -25,7 +25,8 @@ export function bundleCopyPath(site: Site): string {
 
 /** Resolves once the copy was read back. */
 export async function writeBundleCopy(path: string, encrypted: string | Uint8Array): Promise<void> {
-  const hint = 'Free that disk, or choose another state folder with XDG_STATE_HOME. Then run the same command again.';
+  const hint =
+    'Free some disk space, or choose another state folder with XDG_STATE_HOME. Then run the same command again.';
   await makeFolder(dirname(path), { mode: 0o700, hint });
   await replacePrivateFile(path, encrypted);
   if (!(await readFile(path)).equals(Buffer.from(encrypted)))

@@ -27,7 +27,8 @@ const CA_NOTICE_MS = 180 * DAY_MS;
 function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 'expiresAt' | 'state'> {
   const { notBefore, notAfter } = inspectCertificate(pem);
   const leftMs = notAfter.getTime() - now;
-  // Talos renews its 24-hour certificates at half time, and the kubelet its own at 90 % at the latest.
+  // Short-lived certificates count as expiring only in the last 10 % of their lifetime. Talos renews its 24-hour certificates at 50 %, and the
+  // kubelet by 90 %.
   const isLate = leftMs < Math.min(noticeMs, (notAfter.getTime() - notBefore.getTime()) / 10);
   return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : isLate ? 'expiring' : 'valid' };
 }

@@ -42,7 +42,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
         }),
       );
       const works = trials.some(({ after }) => after === 'accepted');
-      // A new credential that works need not open the other cluster that the old entry pointed to.
+      // The old entry may point to another cluster. Losing access to that cluster is fine if the new credential works.
       const lost = trials.find(
         ({ before, after, isOwn }) => before === 'accepted' && (!works || (isOwn && after === 'refused')),
       );
@@ -53,7 +53,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
           'refused',
           `${cluster.secrets} is outdated, or belongs to another cluster: its ${api} CA does not open ${failure.endpoint}${lost === undefined ? '' : `, and the credential in ${path} does`}`,
           {
-            hint: `${path} was not changed. Pull the current bundle. If it is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` reads it back with a talosconfig that works. For a second cluster, name another file with --to.`,
+            hint: `${path} was not changed. Pull the current bundle. If the bundle is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` reads it back with a talosconfig that works. For a second cluster, name another file with --to.`,
           },
         );
       if (!works) host.say(`warning: the ${api} API does not answer, so the new credential was not verified`);

@@ -17,7 +17,7 @@ import type { Surroundings } from '../environment/surroundings.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 import { backupRecipients, bundleFile } from './secrets.ts';
 
-/** The session adds the connections. */
+/** A `Rotation` without its API connectors and credentials, which are added when the session opens. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
 
 interface Site {
@@ -66,7 +66,7 @@ export async function prepareRotation(
 }
 
 interface BundleWriter extends Pick<Rotation, 'copy'> {
-  /** Writes the copy first, then the bundle: whatever a later run finds in the bundle has a copy. */
+  /** Writes the backup copy before the bundle, so that every secret in the bundle also exists in a copy. */
   write(change: (written: SecretsBundle) => SecretsBundle): Promise<void>;
 }
 
@@ -120,7 +120,7 @@ async function droppableKeys(
     'refused',
     `the backup ${oldest.location} of ${timeText(oldest.takenAt)} needs an old Secrets key`,
     {
-      hint: 'Nothing was changed. Run this again when `ichor backup prune`, or you, have deleted the backups from before the rotation.',
+      hint: 'Nothing was changed. Run this again once the backups from before the rotation are deleted, by `ichor backup prune` or by hand.',
     },
   );
 }

@@ -41,8 +41,8 @@ describe('the endpoints of a talosconfig', () => {
   });
 
   test.each([
-    [['10.0.4.101', '10.0.4.102'], 'cp-3 (10.0.4.103) is not among them'],
-    [[...PLANES, '10.0.4.9'], '10.0.4.9 is no control plane'],
+    [['10.0.4.101', '10.0.4.102'], 'cp-3 (10.0.4.103) is missing'],
+    [[...PLANES, '10.0.4.9'], '10.0.4.9 is not a control plane'],
     [[...PLANES, '10.0.4.100'], '10.0.4.100 is the VIP'],
   ])('%j: %s', async (endpoints, text) => {
     expect(await rulesFor(endpoints)).toMatchObject([
@@ -60,7 +60,7 @@ describe('the endpoints of a talosconfig', () => {
   // @proves F4-12
   test('whose certificate soon ends are warned of', async () => {
     expect(await rulesFor(PLANES, { ttlMs: 20 * 24 * 3_600_000 })).toMatchObject([
-      { rule: 'talosconfig-expires', message: expect.stringContaining('ends on 2026-08-21') },
+      { rule: 'talosconfig-expires', message: expect.stringContaining('expires on 2026-08-21') },
     ]);
   });
 

@@ -49,7 +49,7 @@ export async function readAndCheckTalosconfig(
   }
 }
 
-const RENEW = 'Write it again with `ichor talosconfig`; other contexts stay unchanged.';
+const RENEW = 'Regenerate the context with `ichor talosconfig`; other contexts stay unchanged.';
 
 export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
   const { cluster, config, path } = check;
@@ -59,8 +59,8 @@ export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
     return [
       {
         ...byRule('talosconfig-missing'),
-        message: `${what}: talosctl does not know this cluster here`,
-        hint: 'Once the cluster has secrets, `ichor talosconfig` writes it.',
+        message: `${what}: talosctl is not set up for this cluster`,
+        hint: 'Once the cluster has secrets, run `ichor talosconfig` to create its talosctl context.',
       },
     ];
   }
@@ -94,8 +94,8 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
     ...(vip !== undefined && hosts.includes(vip)
       ? [`${vip} is the VIP, which does not answer while etcd is down: talosctl needs the addresses of the nodes`]
       : []),
-    ...(strange.length > 0 && areAllKnown ? [`${strange.join(', ')} is no control plane of ${cluster.file}`] : []),
-    ...(missing.length > 0 ? [`${missing.map(({ name, ip }) => `${name} (${ip})`).join(', ')} is not among them`] : []),
+    ...(strange.length > 0 && areAllKnown ? [`${strange.join(', ')} is not a control plane in ${cluster.file}`] : []),
+    ...(missing.length > 0 ? [`${missing.map(({ name, ip }) => `${name} (${ip})`).join(', ')} is missing`] : []),
   ];
   if (parts.length === 0) return [];
   return [
@@ -115,7 +115,7 @@ function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string)
   return [
     {
       ...byRule('talosconfig-expires'),
-      message: `the certificate of context ${cluster.name} in ${path} ${left < 0 ? 'ended' : 'ends'} on ${when}`,
+      message: `the certificate of context ${cluster.name} in ${path} ${left < 0 ? 'expired' : 'expires'} on ${when}`,
       hint: RENEW,
     },
   ];

@@ -13,7 +13,7 @@ import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
 
 export { diagnose } from '../../health/diagnose.ts';
 
-/** Opens connections of its own, so it can run beside an operation. It needs no secret but the bundle. */
+/** Gathers the evidence over separate connections, so that a diagnosis can run during an operation. The bundle is the only secret needed. */
 export async function examine(
   host: Host,
   { cluster, surroundings, at, isProbing = false }: ClusterTarget & { readonly isProbing?: boolean | undefined },

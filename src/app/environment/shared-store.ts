@@ -11,7 +11,7 @@ import type { Store } from '../../store/port.ts';
 import type { Host } from './host.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** Two thirds of the lease outlast an API server restart. The last third lets a stopped run uncordon its node. */
+/** Default lease duration. The first two thirds cover an API server restart; the last third gives a stopped run time to uncordon its node. */
 const LEASE_SECONDS = 75;
 
 export function withNamedStore(host: Host, surroundings: Surroundings): Surroundings {

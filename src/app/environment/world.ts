@@ -32,7 +32,7 @@ function readWorld(file: string, named: string): string {
     return readTextFile(file, named);
   } catch (reason) {
     throw new IchorError('not-found', `the world file ${named} cannot be read: ${describeFileError(reason)}`, {
-      hint: 'It is there while its `ichor sim` runs. For real machines leave --world and $ICHOR_WORLD out.',
+      hint: 'The world file exists only while `ichor sim` runs. For real machines leave --world and $ICHOR_WORLD out.',
       cause: reason,
     });
   }

@@ -198,15 +198,15 @@ class Decision {
 
   #failure(message: string): StatusReport {
     const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
-    return { state: 'failed', message, fix: `It is not tried again. To retry, ${again}. ${this.#command([])}` };
+    return { state: 'failed', message, fix: `The run is not tried again. To retry, ${again}. ${this.#command([])}` };
   }
 
   #command(confirm: readonly string[], hint?: string): string {
     const { state, surroundings } = this.#turn;
     const where = state.revision === undefined ? '' : `, in a clone at commit ${shortCommit(state.revision)}`;
     const command = applyCommand(state.file, confirm, surroundings.simulated);
-    // Hints are written for a folder with one cluster.yaml.
-    const file = hint?.includes('`ichor ') === true ? [`Add \`--file ${shellWord(state.file)}\` to it.`] : [];
+    // Commands in hints assume the default cluster.yaml, so tell the user to add --file.
+    const file = hint?.includes('`ichor ') === true ? [`Add \`--file ${shellWord(state.file)}\` to that command.`] : [];
     return [...(hint === undefined ? [] : [hint]), ...file, `By hand${where}: \`${command}\``].join(' ');
   }
 

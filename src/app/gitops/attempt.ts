@@ -12,7 +12,7 @@ export type Attempt =
   | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
   /** The cluster's next watcher resumes the run. */
   | { readonly kind: 'interrupted' }
-  /** Newer files have stopped the run. Their own run finishes what still applies. */
+  /** The run was stopped because newer files arrived. The next run finishes any work that is still needed. */
   | { readonly kind: 'superseded' }
   /** `busy`: another run holds the cluster. `refused`: no step started, and the cause may be temporary. Both are retried; `failed` is not. */
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };

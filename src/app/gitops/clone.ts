@@ -41,7 +41,7 @@ export class Clone {
         'invalid-input',
         '--git has a login in its address, where every user of this computer sees it',
         {
-          hint: 'Take it out, and set ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
+          hint: 'Remove the login from the URL, and set ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
         },
       );
     [this.#host, this.#remote, this.#folder] = [host, remote, folder];

@@ -37,7 +37,7 @@ export async function readApplyRecord(records: Records, cluster: string): Promis
   const what = `the record "${NAME}" of ${cluster}`;
   refuseNewerFormat(stored, what, 1);
   const { data } = schema.safeParse(stored, { jitless: true });
-  if (data === undefined) throw new IchorError('invalid-input', `${what} is damaged`, { hint: 'Delete it.' });
+  if (data === undefined) throw new IchorError('invalid-input', `${what} is damaged`, { hint: 'Delete the record.' });
   return data;
 }
 

@@ -46,7 +46,7 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   };
 }
 
-/** The plan lists `publish` without knowing whether the factory has the schematic, so that holds nothing back. */
+/** Omits `override` consents. The plan lists `publish` even if the factory already has the schematic, so that consent does not block a run. */
 function neededConsents({ consents = [] }: Plan): NonNullable<Plan['consents']> {
   return consents.filter(({ need }) => need !== 'override');
 }

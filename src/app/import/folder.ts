@@ -66,7 +66,7 @@ function yamlFiles(folder: string, inner: string): readonly string[] {
 }
 
 export const FROM_NODES =
-  'If the cluster runs, `ichor import cluster --talosconfig FILE` reads everything from its nodes.';
+  'If the cluster is running, `ichor import cluster --talosconfig FILE` reads everything from its nodes.';
 
 const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; readonly what: string }[] = [
   { file: /^talconfig\.ya?ml$/, importer: 'talhelper', what: 'a talhelper project' },

@@ -258,7 +258,7 @@ async function remaindersOf(
   });
   if (cluster === undefined) {
     const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
-    throw new IchorError('invalid-input', `no cluster file can be made of these configs: ${errors.join('; ')}`);
+    throw new IchorError('invalid-input', `these configs cannot be converted to a cluster file: ${errors.join('; ')}`);
   }
   const render = createFormRenderer({ cluster, bundle, features: [resolvedVariables(variables)] });
   return new Map(

@@ -75,12 +75,15 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
   if (plane !== undefined) await readOthers(await registered(access, { plane, entry: entry.target }, notes));
   const listed = new Set(failures.keys());
   await readOthers(hosts.map((host) => ({ name: host, addresses: [host] })));
-  // A talosconfig may name a load balancer, or a node that is long gone.
+  // Ignore unreachable hosts that only the talosconfig lists: they may be load balancers or removed nodes.
   const missing = [...failures].filter(([one]) => listed.has(one) || access.nodes.includes(one.name));
   return { ...inputOf(nodes, [...notes, ...missingNotes(missing, access)]), addons: await addonsOf(access, nodes) };
 }
 
-/** Tries each control plane. The machine configs can be imported while Kubernetes is down. */
+/**
+ * Reads the add-ons through the first control plane that answers. A failure only adds a note, so that the import works while Kubernetes is
+ * down.
+ */
 async function addonsOf(access: ClusterAccess, nodes: readonly RunningNode[]): Promise<RunningAddons> {
   let why = 'no control plane answers';
   for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
@@ -149,7 +152,7 @@ async function firstAnswer(
     } catch (reason) {
       if (isTalosError(reason, 'permission-denied'))
         throw new IchorError('refused', `${target.host} does not give its machine config to this talosconfig`, {
-          hint: 'Use one with the role os:admin.',
+          hint: 'Use a talosconfig with the role os:admin.',
           cause: reason,
         });
       if (!isTalosError(reason) || access.signal.aborted) throw reason;
@@ -284,7 +287,7 @@ function missingNotes(
       'unreachable',
       `not every node answers:${missing.map(([{ name }, why]) => `\n  ${name}: ${why}`).join('')}`,
       {
-        hint: 'Nothing was written. Bring them back, or leave them out of the file with --skip-unreachable.',
+        hint: 'Nothing was written. Bring these nodes back online, or omit them with --skip-unreachable.',
       },
     );
   return missing.map(([{ name }, why]) => ({
@@ -330,7 +333,7 @@ function nodeNotes({ hostname: place, isStaged, config }: RunningNode): readonly
             kind: 'lost',
             place,
             what: 'a staged config',
-            reason: 'the file has the config that runs, not the one for the next boot',
+            reason: 'the active config was imported, not the one staged for the next boot',
           } as const,
         ]
       : []),
@@ -340,7 +343,7 @@ function nodeNotes({ hostname: place, isStaged, config }: RunningNode): readonly
             kind: 'check',
             place,
             what: extensions.join(', '),
-            reason: 'these extensions come from no Image Factory: check `image` before the next upgrade',
+            reason: 'these extensions do not come from an Image Factory: check `image` before the next upgrade',
           } as const,
         ]
       : []),

@@ -62,7 +62,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
       extensions: image.extensions.map((extension) => extension.name),
       commandLine: isContainer ? [] : (cmdline?.cmdline ?? '').split(/\s+/),
     },
-    // A container shows the hardware of its host.
+    // Skip hardware facts for a container, which reports its host's hardware.
     ...(!isContainer && {
       arch: version.arch,
       ...cardsOf(links, own),
@@ -87,7 +87,7 @@ async function configsOf(session: TalosNodeSession, options: CallOptions) {
     });
   if (isInTryMode(held))
     throw new IchorError('refused', `${host} is trying a config that it will drop again`, {
-      hint: 'Nothing was written. Import again when the try has ended.',
+      hint: 'Nothing was written. Import again once the node has left try mode.',
     });
   return held;
 }

@@ -38,7 +38,7 @@ export interface CheckedFile {
   /** The file, with a `# Fix: …` comment at each error. */
   readonly text: string;
   readonly findings: readonly Finding[];
-  /** Undefined when a part of the file is not understood. */
+  /** Undefined if the cluster file could not be fully parsed. */
   readonly cluster: Cluster | undefined;
 }
 

@@ -38,7 +38,7 @@ export async function findSchematics(
         const found = 'text' in answer ? schematicEntries(answer.text).find(([own]) => own === id) : undefined;
         if (found !== undefined) schematics.set(...found);
         const why = 'why' in answer ? answer.why : `${factory} returned content that does not match the id`;
-        const reason = `its extensions are not known (${why}). Replace \`schematic\` by \`extensions\` before you add one, or use \`ichor import cluster\``;
+        const reason = `its extensions are not known (${why}). Replace \`schematic\` by \`extensions\` before you add an extension, or use \`ichor import cluster\``;
         return found === undefined ? [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }] : [];
       }),
   );

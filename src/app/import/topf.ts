@@ -38,7 +38,7 @@ export function topfFileOf(path: string, named: string): string {
   const found = ['topf.yaml', 'topf.yml'].map((name) => join(path, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no topf.yaml in ${named}`, {
-    hint: suggestImporter(path, 'topf') ?? 'Name its folder, or the file itself.',
+    hint: suggestImporter(path, 'topf') ?? 'Pass the path of topf.yaml, or of its folder.',
   });
 }
 
@@ -169,7 +169,7 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
-    return sample(path, `it is used as it is, and could not be opened now: ${reason.message}`);
+    return sample(path, `the bundle is used unchanged, but could not be opened now: ${reason.message}`);
   }
   return sample(DEFAULT_BUNDLE, fromNode);
 }

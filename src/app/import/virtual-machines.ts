@@ -35,7 +35,7 @@ export async function withVirtualMachines(
   return { configs: placed, notes };
 }
 
-/** A restored backup has the UUID and MACs of its original, so stopped VMs do not count. */
+/** Lists the running VMs. Stopped VMs are skipped, because a VM restored from a backup has the same UUID and MACs as the original. */
 async function readVms(session: ProxmoxSession, signal: AbortSignal) {
   const running: RunningVm[] = [];
   const notes: ImportNote[] = [];

@@ -6,7 +6,7 @@ import type { ServerHost } from './host.ts';
 
 export interface Arming {
   readonly nodes: readonly string[];
-  /** How long the window stays open. */
+  /** How long the armed nodes may fetch their config. */
   readonly ms: number;
 }
 
@@ -15,7 +15,7 @@ export function nodesToArm(nodes: readonly NodeSpec[]): readonly string[] {
   return nodes.map((node) => {
     if (isIdentified(node)) return node.name;
     throw new IchorError('invalid-input', `the file does not identify the machine of ${node.name}`, {
-      hint: 'Give it its `mac`, `uuid` or `serial` in the cluster file.',
+      hint: 'Give the node a `mac`, `uuid` or `serial` in the cluster file.',
     });
   });
 }

@@ -55,7 +55,10 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
   return { directory: createBootDirectory(nodes, cluster.file), files, left };
 }
 
-/** True if the node boots a matchbox profile. Secure Boot runs no scripts, and a node that always netboots gets the image on its disk. */
+/**
+ * True if the node boots a matchbox profile. Never true with Secure Boot, which runs no scripts, or for a node that always netboots, which is
+ * served the image installed on its disk.
+ */
 function bootsProfile({ identity, boot }: NodeSpec, { secureboot }: ImagePlan, tree: MatchboxTree): boolean {
   if (secureboot || boot.persistent === true) return false;
   const { macs, uuid = '', serial = '' } = identity;

@@ -78,7 +78,7 @@ export function requireConfigUrlInSignedImage(
     'invalid-input',
     `${untold.name} boots with Secure Boot, and its signed image does not say that its config is at ${url}`,
     {
-      hint: `Write the arguments that \`ichor serve config --listen ${address}:${port}\` prints into its \`image.kernelArgs\`. Or leave it out of --arm: it waits in maintenance, and \`ichor apply\` sends its config.`,
+      hint: `Write the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance, and \`ichor apply\` sends its config.`,
     },
   );
 }

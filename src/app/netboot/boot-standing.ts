@@ -177,7 +177,9 @@ class JournaledInstallTracker implements InstallTracker {
 
   #keep(written: Promise<void>): Promise<void> {
     return written.catch((reason: unknown) =>
-      this.#host.warn(`the journal could not be written (${messageOf(reason)}); a restart will not know of this`),
+      this.#host.warn(
+        `the journal could not be written (${messageOf(reason)}); this change will be lost if the server restarts`,
+      ),
     );
   }
 }

@@ -60,7 +60,9 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     tell: async (event) => {
       tell(event);
       await journal.keep(event).catch((reason: unknown) => {
-        host.warn(`the journal could not be written (${messageOf(reason)}); a restart will not know of this`);
+        host.warn(
+          `the journal could not be written (${messageOf(reason)}); this change will be lost if the server restarts`,
+        );
       });
     },
   });
@@ -74,7 +76,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     server,
     ...(!isInsecure && { tls }),
     neighbourOf: readNeighbour,
-    onProblem: (reason) => host.warn(`a request broke off: ${messageOf(reason)}`),
+    onProblem: (reason) => host.warn(`a request failed: ${messageOf(reason)}`),
   });
   // Track sockets here: `closeAllConnections` misses those in a TLS handshake, so a dead machine would delay exit by two minutes.
   const sockets = new Set<Duplex>();

@@ -33,7 +33,7 @@ describe('which node a machine is', () => {
   it('is none when two could be it', () => {
     expect(findNode(cluster, { address, mac: macOf(151), serial: 'S3' })).toEqual({
       kind: 'none',
-      why: 'w-1 and w-3 are both this machine',
+      why: 'w-1 and w-3 both match this machine',
     });
   });
 });

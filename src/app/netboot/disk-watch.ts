@@ -125,7 +125,7 @@ class DiskWatch {
 
 const REPLAYED_LOG_LINES = 500;
 
-/** A custom installer has no kernel to download, so the vanilla schematic is the closest match. */
+/** Maps an installer reference to a bootable image. A custom installer has no kernel to download, so it maps to the vanilla schematic. */
 function imageIn(installer: string, running: DiskImage): DiskImage {
   const parsed = parseInstallerImage(installer);
   const { talos = running.talos } = parsed;

@@ -53,7 +53,7 @@ export interface NetbootSummary {
   readonly address: string;
   readonly http: string;
   readonly nodes: readonly string[];
-  /** Nodes that the file does not identify. */
+  /** Nodes that are not served, because the cluster file gives them no MAC, UUID or serial. */
   readonly left: readonly string[];
   /** The names of the iPXE binaries that were found. */
   readonly binaries: readonly string[];
@@ -63,7 +63,7 @@ export interface NetbootSummary {
   readonly range?: string;
   /** Other DHCP servers. Absent if the probe could not run. */
   readonly others?: readonly FoundDhcpServer[];
-  /** Nodes that the file puts into other networks. */
+  /** Networks outside this server's subnet that contain nodes. */
   readonly remote: readonly RemoteNetwork[];
 }
 
@@ -82,7 +82,7 @@ export interface RunningNetboot {
 export async function startNetboot(host: ServerHost, request: NetbootRequest): Promise<RunningNetboot> {
   const ending = new AbortController();
   const signal = AbortSignal.any([host.signal, ending.signal]);
-  // Each polled machine adds a listener to the signal.
+  // Disable Node's listener limit, since each polled machine adds a listener to the signal.
   setMaxListeners(0, signal);
   const closeLater = (part: { close(): void }): void => ending.signal.addEventListener('abort', () => part.close());
   try {
@@ -107,7 +107,7 @@ interface Served {
   cluster: Cluster;
   catalog: BootCatalog;
   configs: BootConfigs | undefined;
-  /** Why `cluster` is older than the file. */
+  /** The reason why the latest edit of the cluster file is not being served. */
   problem?: string | undefined;
 }
 
@@ -181,7 +181,7 @@ async function openOwnLeases(
   const other = others?.find(({ givesAddresses }) => givesAddresses);
   if (other === undefined) return openLeases(host, { range, own, clock, cluster: () => served.cluster });
   throw new IchorError('refused', `the DHCP server ${other.address} gives out addresses on this network already`, {
-    hint: 'Leave --addresses out: the boot server works beside it. Or switch that one off first.',
+    hint: 'Leave --addresses out: the boot server works alongside an existing DHCP server. Or turn that DHCP server off first.',
   });
 }
 
@@ -277,7 +277,7 @@ async function openPorts(
   closeLater(server);
   if (leases !== undefined && !server.hearsBroadcasts)
     throw new IchorError('failed', 'addresses cannot be given out: another program has UDP port 67', {
-      hint: "`ss -lnup 'sport = :67'` names it. Leave --addresses out if it is a DHCP server.",
+      hint: "`ss -lnup 'sport = :67'` shows the program. Leave --addresses out if it is a DHCP server.",
     });
   const onProblem = (problem: string | undefined): void => void (served.problem = problem);
   void followBootCatalog(host, { ...request, matchbox, onProblem }, (catalog, cluster) => {

@@ -42,7 +42,7 @@ function unexpectedSocketError(name: string | undefined, open: OpenPort | undefi
     'invalid-input',
     `systemd passes ${what} (${name || 'without a name'}), and the boot server has no use for it`,
     {
-      hint: 'It takes UDP ports 67, 4011 and 69 and one TCP port, each once. `ichor serve netboot --recipe systemd` prints fitting units.',
+      hint: 'The boot server accepts UDP ports 67, 4011 and 69 and one TCP port, each once. `ichor serve netboot --recipe systemd` prints matching units.',
     },
   );
 }

@@ -23,11 +23,11 @@ export async function checkReinstall(
   const inEtcd = machines.find(({ member, seen }) => member !== undefined || hasEtcd(seen))?.spec.name;
   if (inEtcd !== undefined)
     throw new IchorError('refused', `the file calls ${inEtcd} a worker, but its machine is a member of etcd`, {
-      hint: `Write \`role: controlplane\` back. \`ichor reset ${shellWord(inEtcd)} system-disk\` takes it out of etcd before the wipe.`,
+      hint: `Write \`role: controlplane\` back. \`ichor reset ${shellWord(inEtcd)} system-disk\` removes the node from etcd before the wipe.`,
     });
   const holder = machines.some(isTarget) ? await lifecycle.otherRun(signal) : undefined;
   if (holder !== undefined)
     throw new IchorError('refused', `${cluster.name} is being changed by ${holder}`, {
-      hint: 'Type the order again when that run has ended.',
+      hint: 'Type the command again when that run has ended.',
     });
 }

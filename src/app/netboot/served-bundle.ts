@@ -9,7 +9,7 @@ import { verifyBundleOver } from '../credentials/verify-bundle.ts';
 import { talosNetwork, withDnsNames } from '../nodes/access.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
 
-/** Machines that boot together share one check. */
+/** How long a bundle check is cached, so that machines that boot together share one check. */
 const CACHE_MS = 10_000;
 
 /** The returned function rejects if the bundle is outdated or in rotation. Its message is logged as the reason why a machine waits. */

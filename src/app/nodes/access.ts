@@ -62,8 +62,8 @@ export function talosNetwork({
 }
 
 /**
- * Connections to the address of a node with a `dnsName` go to that name. Certificates are still checked against the address, so the
- * name may lead through NAT or a VPN and need not be in `certSANs`. A simulation has no names.
+ * Makes the dialer connect to a node's `dnsName` instead of its IP. Certificates are still checked against the IP, so the name may go through
+ * NAT or a VPN and need not be in `certSANs`. Has no effect in a simulation.
  */
 export function withDnsNames(surroundings: Surroundings, { nodes }: Cluster): Surroundings {
   const { dialer } = surroundings;

@@ -29,7 +29,7 @@ export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pi
   const [found, ...others] = running.length > 0 ? running : meant;
   if (found === undefined)
     throw new IchorError('not-found', `${node} has no log of ${wanted}`, {
-      hint: `\`ichor logs ${node}\` lists the logs that it has. A service that never ran has none.`,
+      hint: `\`ichor logs ${node}\` lists the node's logs. A service that never ran has no log.`,
     });
   if (others.length > 0)
     throw new IchorError('invalid-input', `${wanted} is the name of several containers on ${node}`, {

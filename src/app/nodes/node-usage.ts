@@ -23,7 +23,7 @@ export interface NodeLoad {
 const PARALLEL = 16;
 const TIMEOUT_MS = 5_000;
 
-/** A container reports the load of its host. */
+/** Reads a node's load averages and uptime. A container reports its host's load. */
 export async function readLoad(session: TalosNodeSession, options: CallOptions): Promise<NodeLoad> {
   const numbers = async (path: string) =>
     new TextDecoder()

@@ -19,7 +19,7 @@ export interface FoundMachines {
   readonly skipped: readonly { readonly address: string; readonly why: string }[];
 }
 
-/** Talos reads its disks some seconds after its API starts. Until then a full disk looks blank. */
+/** Retry settings for reading disks. Talos probes them some seconds after its API starts, and until then a used disk looks blank. */
 const DISK_READS = { attempts: 15, pauseMs: 2_000 };
 
 export async function findMachines(host: Host, surroundings: Surroundings, subnet: string): Promise<FoundMachines> {
@@ -82,7 +82,7 @@ async function surveyWithDisks(read: () => Promise<Survey>, clock: Clock, signal
 /** Talos, Kubernetes, SSH, DNS, HTTP(S) and SMB. A refused connection also proves that a host exists. */
 const COMMON_PORTS = [TALOS_API_PORT, 6443, 22, 53, 80, 443, 445];
 
-/** False proves little: a host may be off, or drop every packet. */
+/** True if a host responds at the IP. False does not prove that the IP is free: the host may be off, or drop every packet. */
 export async function isAddressInUse(surroundings: Surroundings, ip: string, signal: AbortSignal): Promise<boolean> {
   const probe = probeOf(surroundings);
   const states = await Promise.all(COMMON_PORTS.map((port) => probe.look(ip, port, signal)));

@@ -9,7 +9,7 @@ export interface DiskOption {
   readonly selector: DiskIdentity;
 }
 
-/** Enough for the images of workloads. A larger disk is better kept for data. */
+/** The preferred install disk size: enough for workload images, while leaving larger disks for data. */
 const ROOMY_BYTES = 48 * 2 ** 30;
 
 /** Signatures of boot media: an ISO file system, and the partition labels of xorriso and Ventoy. */
@@ -23,7 +23,7 @@ export function isBlankDisk({ contents, foreign, isUnread }: ObservedDisk): bool
   return contents.length === 0 && foreign === undefined && isUnread !== true;
 }
 
-/** The disks that a person may choose, best first. Talos that is installed already stays on its disk. */
+/** The candidate install disks, best first. If Talos is already installed, only its system disk is offered. */
 export function diskOptions({ disks, systemDisk }: Survey): readonly DiskOption[] {
   const isUsable = (disk: ObservedDisk): boolean =>
     systemDisk === undefined

@@ -33,7 +33,7 @@ export function proposalText(proposal: ClusterProposal): string {
     'network:',
     ...linesOf({ subnet, gateway, nameservers, timeservers, vip }, '  '),
     '',
-    // With one worker, a drain would leave its pods nowhere to go.
+    // With fewer than two workers, allow scheduling on control planes, so that drained pods can be rescheduled.
     ...(workers.length < 2 ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, ''] : []),
     'nodes:',
     ...[...planes, ...workers].flatMap((node) => [
@@ -93,7 +93,10 @@ function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fiel
   });
 }
 
-/** A newer factory may write keys that Ichor does not know. The machine's own list of extensions is used then. */
+/**
+ * Parses the schematic. Returns undefined if it is invalid, as when a newer factory adds unknown keys; the caller then uses the machine's
+ * extension list.
+ */
 function readableSchematic(text: string | undefined): Schematic | undefined {
   try {
     return text === undefined ? undefined : parseSchematic(text);

@@ -90,7 +90,7 @@ export function freeName(role: NodeSpec['role'], nodes: readonly { readonly name
 
 const VIP_OFFSETS = [10, 9, 8, 7, 6, 5, 4, 3, 2, 11, 12, 13, 14, 15, 16, 17, 18, 19];
 
-/** Low addresses, since most DHCP pools begin higher. */
+/** Candidate VIPs from the start of the subnet, since most DHCP pools begin higher. */
 export function vipCandidates({ subnet, gateway, nameservers, nodes }: ClusterProposal): readonly string[] {
   const cidr = parseCidr(subnet);
   const taken = [gateway, ...nameservers, ...nodes.flatMap(({ address, machine }) => [address, machine.address])];

@@ -107,6 +107,6 @@ function decoded<T>(decode: () => T): T {
   try {
     return decode();
   } catch {
-    throw new IchorError('failed', 'its answer has no list of these versions');
+    throw new IchorError('failed', 'its response is not a valid version list');
   }
 }

@@ -87,7 +87,7 @@ async function verify(
   for (const { component, version } of versions) expected.set(component.path.join('.'), version);
   const odd = componentsOf(cluster).find(({ path, file }) => expected.get(path.join('.')) !== file);
   if (odd !== undefined)
-    throw new IchorError('refused', `the edit would give \`${odd.path.join('.')}\` another version than intended`, {
+    throw new IchorError('refused', `the edit would give \`${odd.path.join('.')}\` an unintended version`, {
       hint: 'Nothing was written. Write the versions by hand.',
     });
 }

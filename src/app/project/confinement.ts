@@ -54,7 +54,7 @@ function outside(path: string): Finding {
   return {
     ...byRule('path-not-allowed'),
     message: `a file from Git names ${visibleText(path)}, which is outside the repository`,
-    hint: 'Put it into the repository. Or write its absolute path, and start `ichor watch` with --allow-path FOLDER.',
+    hint: 'Move the file into the repository. Or write its absolute path, and start `ichor watch` with --allow-path FOLDER.',
   };
 }
 
@@ -126,7 +126,7 @@ function referenceFindings(limits: Confinement, value: unknown, file: string): r
   if ((kind === 'file' || kind === 'sops') && typeof path === 'string') return [pathFinding(limits, path), ...inner];
   if (kind !== 'env' || typeof name !== 'string' || !OWN_VARIABLES.test(name)) return inner;
   const message = `a file from Git names the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
-  return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a variable of another name.' }, ...inner];
+  return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a different variable name.' }, ...inner];
 }
 
 function execFinding({ allowsExec }: Confinement, what: string): Finding | undefined {
@@ -134,7 +134,7 @@ function execFinding({ allowsExec }: Confinement, what: string): Finding | undef
   return {
     ...byRule('exec-not-allowed'),
     message: `a file from Git would run ${visibleText(what)}`,
-    hint: 'Take it out, or start `ichor watch` with --allow-exec. Then everybody who can push runs commands on that computer.',
+    hint: 'Remove the command, or start `ichor watch` with --allow-exec. That flag lets anybody who can push run commands on the computer that runs the watch.',
   };
 }
 

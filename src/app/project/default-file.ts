@@ -1,4 +1,4 @@
-/** The cluster file that commands take when none is named. */
+/** Finds the default cluster file, used when the command line names none. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { byRule } from '../../reference/rules/rules.ts';

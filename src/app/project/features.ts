@@ -72,7 +72,7 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
     throw new IchorError(
       'invalid-input',
       `the secret ${nameOf(secret)} (${describeReference(secret.reference)}) holds the placeholder ${unresolved.text}, which was never filled in`,
-      { hint: 'Nothing expands it later: the node would get it unchanged.' },
+      { hint: 'Placeholders are not expanded later, so the node would receive the literal text.' },
     );
   const feature = cluster.features.find(({ name }) => name === secret.feature);
   const lookup = findFeature(secret.feature);

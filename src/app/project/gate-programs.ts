@@ -35,17 +35,19 @@ function problemOf(
   const isPath = /[/\\]/.test(program);
   const states = (isPath ? [folder] : searched).map((place) => stateOf(resolve(place, program)));
   if (states.includes('executable')) return undefined;
-  if (states.includes('file')) return { why: `${program} is not executable`, hint: 'Run `chmod +x` on it.' };
+  if (states.includes('file')) return { why: `${program} is not executable`, hint: 'Run `chmod +x` on the program.' };
   if (/\s/.test(program))
     return {
       why: `"${program.split(/\s/)[0]} …" is taken as the name of one program`,
-      hint: 'No shell runs it. Write the program and each argument as separate items of the list.',
+      hint: 'The command is not run in a shell. Write the program and each argument as separate items of the list.',
     };
   if (isPath) return { why: `${program} does not exist`, hint: 'The path is relative to the cluster file.' };
   const isBeside = stateOf(resolve(folder, program)) !== 'missing';
   return {
     why: `${program} is not on the PATH`,
-    hint: isBeside ? `Write ./${program} for the file beside the cluster file.` : 'Install it, or write its path.',
+    hint: isBeside
+      ? `Write ./${program} for the file beside the cluster file.`
+      : 'Install the program, or write its path.',
   };
 }
 

@@ -28,7 +28,7 @@ export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): 
 function problemOf(text: string, place: string): Problem | undefined {
   try {
     if (readManifests(text, place).length > 0) return undefined;
-    const hint = 'Render or download it again, or take it out of the list.';
+    const hint = 'Render or download the manifest again, or remove it from the list.';
     return { ...byRule('manifest-empty'), message: `the manifest ${place} has no objects`, hint };
   } catch (reason) {
     const hint = 'A manifest is plain Kubernetes YAML. Render a template or a kustomization first.';

@@ -80,7 +80,7 @@ export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions
       if (response.ok) return response.text();
       await response.body?.cancel();
       throw new IchorError('not-found', `${place} answered ${response.status}`, {
-        hint: 'Check the version in the cluster file. Without internet, download the manifest and name the file in its place.',
+        hint: 'Check the version in the cluster file. Without internet, download the manifest and use its local path instead of the URL.',
       });
     },
   };

@@ -78,7 +78,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
     },
     async plan(operation, given) {
       const { plan, note } = await preview(host, placeOf(given), operation);
-      // The copy is plain data, without the kinds that its steps carry.
+      // Clone the plan to return plain data, without the step kind objects attached to its steps.
       return { plan: structuredClone(plan), note };
     },
     run: (operation, given = {}) => operate(host, placeOf(given), operation, given),

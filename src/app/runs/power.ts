@@ -56,8 +56,8 @@ function readAuthority({ cwd }: Host, path: string): string {
   try {
     return readTextFile(resolve(cwd, path), path);
   } catch (cause) {
-    const hint = 'Its path is relative to the cluster file.';
-    throw new IchorError('not-found', `the authority ${path} cannot be read: ${describeFileError(cause)}`, {
+    const hint = 'The path is relative to the cluster file.';
+    throw new IchorError('not-found', `the CA file ${path} cannot be read: ${describeFileError(cause)}`, {
       hint,
       cause,
     });

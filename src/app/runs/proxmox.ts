@@ -90,7 +90,7 @@ async function trustOf(host: Sources, { fingerprint, ca }: ProxmoxApi): Promise<
     return { kind: 'authority', pem: readTextFile(resolve(host.cwd, ca), ca) };
   } catch (reason) {
     throw new IchorError('not-found', `\`proxmox.ca\` ${ca} cannot be read: ${describeFileError(reason)}`, {
-      hint: 'It is /etc/pve/pve-root-ca.pem of any host of the Proxmox cluster; its path is relative to the cluster file.',
+      hint: 'Copy /etc/pve/pve-root-ca.pem from any Proxmox host. The path in `proxmox.ca` is relative to the cluster file.',
       cause: reason,
     });
   }

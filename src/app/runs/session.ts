@@ -57,7 +57,7 @@ export interface SessionRequest {
   readonly command: string;
   readonly at?: readonly At[] | undefined;
   readonly confirmed?: readonly string[] | undefined;
-  /** Settings that nodes have and the file never had are removed as well. */
+  /** If true, also removes node settings that never came from the cluster file. */
   readonly prunes?: boolean;
   /** Replaces each node's `rebootMode` in the calls of this run. */
   readonly rebootMode?: RebootMode | undefined;
@@ -79,7 +79,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   });
   const { store } = surroundings;
   const machines = openMachines(host, cluster, surroundings);
-  // Real services know nothing about simulated machines.
+  // Skip gates in a simulation: they query real services, which know nothing about simulated machines.
   const gates = surroundings.simulated === undefined ? declaredGates(host, cluster) : undefined;
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
     host.say('The checks and commands under `gates:` are not run for simulated machines.');
@@ -122,7 +122,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     confirmed: request.confirmed ?? [],
     rebootMode: request.rebootMode,
     prunes: request.prunes === true,
-    // A shared store keeps few runs, and read-only commands would evict them.
+    // Do not journal read-only commands in a shared store: it keeps only a few runs, and they would evict the real ones.
     isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
@@ -181,7 +181,7 @@ async function configsOf(
     for (const [node, config] of wantedConfigs(renderAll(cluster, made), { cluster, secrets: made, ephemeral }))
       rendered.set(node, config);
   });
-  // The step that sends a config reports a failure.
+  // Avoid an unhandled rejection. The step that sends a config reports the failure.
   secretsMade.catch(() => undefined);
   return { rendered, secretsMade };
 }

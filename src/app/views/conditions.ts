@@ -50,7 +50,7 @@ export interface SortedConditions {
   readonly isPartly: boolean;
 }
 
-/** The causes that a view lists beside the health checks: without those that only wrap a check. */
+/** The causes to show beside the health checks. Omits causes that only restate a check. */
 export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
   return causes.filter(({ rule }) => rule !== 'check-fails' && rule !== 'check-waits');
 }

@@ -215,7 +215,7 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   if (barred.some(({ rule }) => rule === 'bundle-outdated')) return 'Nothing is planned with an outdated bundle.';
   if (barred.some(({ node }) => node !== undefined)) return `Nothing is planned for ${named(barred)}: see the errors.`;
   if (barred.length > 0)
-    return 'Nothing to do on the nodes of the file, but not everything matches it: see the errors.';
+    return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;

@@ -161,7 +161,7 @@ function unavailable(scene: PlanViewInput): readonly string[] {
   const down = plan.steps.filter(
     (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
   );
-  // A rebuild adds the node again.
+  // Estimated time until a removed node is back, as in a rebuild. Infinity if the plan does not add it again.
   const returnMs = (node: string): number =>
     plan.steps.find((step) => step.node === node && outcomeOf(step).change === 'add')?.estimateMs ?? Infinity;
   const outages = [...groupBy(down, ({ node = '' }) => node)].map(([node, steps]) => ({

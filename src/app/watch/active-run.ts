@@ -19,7 +19,7 @@ const STEP_SILENCE_MS = 2 * 60_000;
 const END_SILENCE_MS = 11 * 60_000;
 /** Grace period after a node's last step, during which its outage is still attributed to the run. */
 const SETTLE_MS = 5 * 60_000;
-/** While the only API server reboots, its Lease cannot be read. An upgrade of that node ends within this time. */
+/** How long the last known Lease is trusted while the API is down. This covers an upgrade of the only control plane. */
 const UNREAD_LEASE_MS = 20 * 60_000;
 
 interface Seen {
@@ -120,7 +120,7 @@ function isEvent(record: unknown): record is RunEvent {
 
 const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'step-failed', 'step-replanned']);
 
-/** Returns undefined if the run has started no step, has finished, or was killed. */
+/** Derives the active run from its journal events. Undefined if the run has started no step, has finished, or was killed. */
 function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
   const started = events.find((event) => event.kind === 'run-started');
   const begun = events.filter(({ kind }) => kind === 'step-started');
@@ -130,7 +130,7 @@ function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined 
   const isOpen = begun.some(({ step, seq }) => (ended.get(step) ?? 0) < seq);
   if (now - (events.at(-1)?.time ?? 0) > (isOpen ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
   const steps = events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : []));
-  // Applying a first config is not harmless, since the node is not up yet.
+  // Ids of steps that cause no outage. Applying a first config is excluded, since the node is not up yet.
   const harmless = new Set(
     steps.flatMap((one) =>
       ['none', 'live'].includes(one.impact) && applyConfig.among([one]).length === 0 ? one.id : [],

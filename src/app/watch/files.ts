@@ -53,7 +53,7 @@ export class FileFollower {
         next.set(file, now.error ? { ...now, error: { ...now.error, revision } } : { ...now, revision });
     }
     const all = [...next.values()];
-    // While a file is broken, its base looks like a cluster of its own.
+    // Skip base files. If the file that extends a base cannot be parsed, the base would be mistaken for a separate cluster.
     const isBase = (one: Known): boolean =>
       one.good === undefined && all.some((other) => other !== one && other.stamps.has(resolve(cwd, one.file)));
     const kept = all.filter((one) => !isBase(one));
@@ -120,7 +120,7 @@ function withStampsOf(holder: Known, one: Known): ReadonlyMap<string, string> {
   return new Map([...one.stamps, [path, holder.stamps.get(path) ?? '']]);
 }
 
-/** Through links, as a ConfigMap's volume has them. */
+/** Returns a string that changes whenever the file does. Follows symlinks, which ConfigMap volumes use. */
 function stampOf(path: string): string {
   try {
     const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });

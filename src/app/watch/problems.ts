@@ -119,7 +119,7 @@ function causeOf(causes: readonly Cause[], isFault: (fault: Fault) => boolean): 
   return causes.find((cause) => cause.severity === 'error' && [cause, ...cause.consequences].some(isFault));
 }
 
-/** The rules with an alert of their own. Other warnings raise none; the metric `ichor_cause` has them. */
+/** Maps health rules to their dedicated alerts. Warnings from other rules raise no alert, and appear only in the `ichor_cause` metric. */
 const ALERTS: Readonly<Record<string, Found['name']>> = {
   'bundle-outdated': 'BundleOutdated',
   'certificate-expires': 'CertificateExpiring',

@@ -57,7 +57,7 @@ export function scheduledBackups(): Actor {
         report((state.reports['backup'] ?? []).filter(({ name }) => isPruned && name === 'PruneFailed'));
         return false;
       }
-      // A run may be emptying or restoring etcd.
+      // Skip the backup if the cluster is unreachable, or during a run, which may be wiping or restoring etcd.
       if (run !== undefined || isUnreachable(sight)) return false;
       if (monotonic(surroundings.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs))
         return false;

@@ -27,7 +27,8 @@ export function referenceAnswers(term: string): readonly Answer[] {
   const [keys, parts] = [allKeys(), partsOf(term)];
   const rule = term.replace(/^\[(.*)\]$/, '$1');
   const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
-  // `features.tailscale.nodes` is `features.NAME.nodes`, unless the feature has a key of that name itself.
+  // Prefer an exact key to a `NAME` wildcard: `features.tailscale.nodes` falls back to `features.NAME.nodes` only if the feature has no such
+  // key.
   const exact = fitting.filter(({ name }) => !name.includes('NAME'));
   return [
     ...(exact.length > 0 ? exact : fitting.slice(-1)).map((key) => keyAnswer(key, keys)),

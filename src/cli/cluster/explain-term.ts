@@ -69,7 +69,13 @@ export async function explainTerm(written: string, question: TermQuestion): Prom
   ];
   return near.length === 0
     ? []
-    : [{ kind: 'unknown', title: term, lines: [`Ichor does not know it. Similar: ${[...new Set(near)].join(', ')}.`] }];
+    : [
+        {
+          kind: 'unknown',
+          title: term,
+          lines: [`Ichor does not know this term. Similar: ${[...new Set(near)].join(', ')}.`],
+        },
+      ];
 }
 
 /** Corrects the case of a known term, such as `I915` or `uservolumeconfig`. */
@@ -198,7 +204,8 @@ async function explainId(
   const text =
     familiar === undefined ? await createFactoryClient({ base, fetch, clock: wallClock }).read(id, signal) : undefined;
   const schematic = familiar ?? (text === undefined ? undefined : parseSchematic(text));
-  if (schematic === undefined) return [{ kind: 'schematic', title: id, lines: [`${base} does not know it.`] }];
+  if (schematic === undefined)
+    return [{ kind: 'schematic', title: id, lines: [`${base} does not know this schematic.`] }];
   const parts = explainSchematic(schematic, tagOf(talos));
   return [
     {
@@ -216,7 +223,7 @@ function explainOwn(id: string, cluster: Cluster): Answer | undefined {
     .filter(({ image }) => image.schematicId === id || image.schematicIdOlder === id);
   const [first] = images;
   if (first === undefined) return undefined;
-  const lines = [`Of ${images.map(({ node }) => node.name).join(', ')}.`, ...first.image.explain.map(partText)];
+  const lines = [`Used by ${images.map(({ node }) => node.name).join(', ')}.`, ...first.image.explain.map(partText)];
   return { kind: 'schematic', title: id, lines };
 }
 

@@ -5,5 +5,5 @@ import { say } from '../output.ts';
 
 export async function sayOtherRun(context: IchorContext, lifecycle: Pick<Lifecycle, 'otherRun'>): Promise<void> {
   const run = await lifecycle.otherRun(context.signal);
-  if (run !== undefined) say(context, `Another run changes this cluster now: ${run}.`);
+  if (run !== undefined) say(context, `Another run is changing this cluster: ${run}.`);
 }

@@ -31,7 +31,7 @@ export function refuseOwnCommand(node: string, args: readonly string[]): void {
   // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
   const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not look at the other nodes first`, {
-    hint: `${OWN[command]?.(meant)} does it with the checks of an upgrade. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
+    hint: `${OWN[command]?.(meant)} does the same job with safety checks. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
   });
 }
 

@@ -45,7 +45,7 @@ export function isAtItsAddress({ dialer, simulated }: Surroundings, host: string
 export function refuseSimulated(surroundings: Surroundings, program: string, host: string, port: number): void {
   if (isAtItsAddress(surroundings, host, port)) return;
   throw new IchorError('refused', `${program} does not know the simulated machines: it would ask real ones`, {
-    hint: 'Start `ichor sim --real-addresses` in a network namespace that has the addresses of the file, and run this there. `ichor logs`, `services` and `events` work with any simulation.',
+    hint: 'Start `ichor sim --real-addresses` in a network namespace that has the nodes’ addresses, and run this command there. `ichor logs`, `services` and `events` work with any simulation.',
   });
 }
 

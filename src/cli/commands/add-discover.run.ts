@@ -20,7 +20,7 @@ import type { AddFlags } from './add.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
   const machines = await newMachines(context, cluster, flags);
-  // A schematic may hold a token.
+  // Omit the image from the JSON, because its schematic may contain a token.
   if (flags.output === 'json')
     return printJson(context, { machines: machines.map((machine) => ({ ...machine, image: undefined })) });
   print(context, machines.length === 0 ? 'No new machine is waiting in maintenance mode.' : renderSurveys(machines));
@@ -96,7 +96,7 @@ async function chooseMachine(machines: readonly Survey[], prompts: Prompts | und
   const [first, second] = machines;
   if (first === undefined)
     throw new IchorError('invalid-input', 'no machine is waiting to be added', {
-      hint: 'Boot it from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added without being contacted.',
+      hint: 'Boot the machine from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added without being contacted.',
     });
   if (second === undefined) return first;
   if (prompts === undefined)

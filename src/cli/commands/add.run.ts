@@ -25,7 +25,9 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
     !isScanAsked && (name === undefined || flags.mac === undefined) ? await waitingMachines(this, cluster, flags) : [];
   if (name === undefined) return isScanAsked ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
-    throw new IchorError('invalid-input', `${cluster.file} has a node ${name} already`, { hint: 'Take another name.' });
+    throw new IchorError('invalid-input', `${cluster.file} has a node ${name} already`, {
+      hint: 'Choose another name.',
+    });
   const mac = macOf(flags, waiting);
   const node =
     mac === undefined || isScanAsked
@@ -45,7 +47,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
 async function waitingMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Timeline[]> {
   const known = new Set(cluster.nodes.flatMap(({ identity }) => identity.macs));
   const timelines = await readBootTimelines(openSurroundings(context, flags).store, cluster.name);
-  // Records of earlier versions may hold any text as the MAC.
+  // Validate the MAC, because earlier Ichor versions could record any text in that field.
   return [...timelines.values()].filter(
     ({ node, mac = '' }) => node === undefined && parseMac(mac) === mac && !known.has(mac),
   );
@@ -77,7 +79,7 @@ function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefi
   const [only, ...others] = waiting;
   if (others.length === 0) return only?.mac;
   throw new IchorError('invalid-input', `${waiting.length} machines wait`, {
-    hint: 'Say which one with --mac. `ichor add` lists those that wait.',
+    hint: 'Choose a machine with --mac. `ichor add` lists the waiting machines.',
   });
 }
 

@@ -30,7 +30,7 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
     this,
     surroundings.simulated === undefined
       ? 'warning: this backup is only on this computer. Name a share or a bucket with `backup.to` or --to.'
-      : 'Backups of simulated machines stay with the simulation, unless --to names a place.',
+      : 'Backups of simulated machines stay with the simulation, unless --to gives a destination.',
   );
 }
 
@@ -54,7 +54,7 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
   const missingKey = await findMissingKeyInBackup(this, database, cluster);
   if (missingKey !== undefined)
     throw new IchorError('invalid-input', `${location} ${missingKeyText(missingKey)}`, {
-      hint: 'Its etcd data is intact, and can be restored with a bundle that has the key. Get the current bundle, and run `ichor backup`.',
+      hint: 'The backup’s etcd data is intact, and can be restored with a bundle that has the key. Get the current bundle, and run `ichor backup`.',
     });
   const summary = summaryOf(location, database);
   if (flags.output === 'json') printJson(this, summary);

@@ -32,7 +32,7 @@ const create = buildCommand<CreateFlags, [], IchorContext>({
     flags: {
       ...fileFlag,
       to: place,
-      plaintext: { kind: 'boolean', brief: 'Do not encrypt it', default: false },
+      plaintext: { kind: 'boolean', brief: 'Do not encrypt the backup', default: false },
       ...worldFlag,
       ...outputFlag,
     },
@@ -88,7 +88,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
       ...operationFlags,
       rehearse: {
         kind: 'boolean',
-        brief: 'Only prove the backup, on this computer: start an etcd from it, count its objects, decrypt a Secret',
+        brief: 'Only test the backup, on this computer: start an etcd from it, count its objects, decrypt a Secret',
         default: false,
       },
       submit: {
@@ -103,7 +103,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
   docs: docsOf(
     BRIEFS.restore,
     'Before anything is wiped, the backup is verified, is checked against the versions and keys of the control planes, and the present data is saved.',
-    'Afterwards every node that stayed up is rebooted. Setting a running cluster back needs `--confirm overwrite:etcd`.',
+    'Afterwards every node that stayed up is rebooted. Restoring over a running cluster needs `--confirm overwrite:etcd`.',
     'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, also with --dry-run.',
   ),
 });

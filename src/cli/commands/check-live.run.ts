@@ -80,7 +80,8 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
 
 export function renderLive({ nodes, hasSecrets }: LiveCheck, colours: Colours): string {
   const rows = nodes.map(({ node, reached, isToBeMade }) => {
-    if (isToBeMade && reached.kind === 'unreachable') return [node, '-', 'its virtual machine is still to be made'];
+    if (isToBeMade && reached.kind === 'unreachable')
+      return [node, '-', 'its virtual machine has not been created yet'];
     switch (reached.kind) {
       case 'secure':
         return [node, reached.address, colours.green('runs its config')];

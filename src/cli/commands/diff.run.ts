@@ -46,7 +46,7 @@ async function configsOf(
   if (cluster === undefined) {
     const [first] = findings.filter(({ severity }) => severity === 'error');
     throw new IchorError('invalid-input', `${file} cannot be read: ${first?.message ?? 'it has errors'}`, {
-      hint: `\`ichor check ${shellWord(file)}\` shows all of them.`,
+      hint: `\`ichor check ${shellWord(file)}\` shows all errors.`,
     });
   }
   return rendered(context, cluster, bundle);

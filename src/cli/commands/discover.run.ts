@@ -26,7 +26,9 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
   const ranges = searchRanges(subnet, cluster === undefined ? [] : knownAddresses(cluster));
   if (subnet === undefined || ranges.length === 0) throw nowhereToLook(subnet);
   if (flags.write && cluster === undefined)
-    throw new IchorError('invalid-input', 'there is no cluster file to write into', { hint: 'Name it with --file.' });
+    throw new IchorError('invalid-input', 'there is no cluster file to write into', {
+      hint: 'Name the cluster file with --file.',
+    });
   const { clock, dialer } = openSurroundings(this, flags);
   const credentials = await credentialsFor(this, cluster);
   const request = {
@@ -58,7 +60,7 @@ function nowhereToLook(subnet: string | undefined): IchorError {
     });
   return ipaddr.IPv4.isValidCIDR(subnet)
     ? new IchorError('invalid-input', `${subnet} is too large to search, and the file names no address in it`, {
-        hint: 'Give the part that has the machines, a /16 at most, with --subnet.',
+        hint: 'Pass a smaller range that contains the machines, a /16 at most, with --subnet.',
       })
     : new IchorError('invalid-input', `${subnet} is not an IPv4 network that can be searched`, {
         hint: 'Write it as 192.168.1.0/24. `ichor check --live` looks for the machines of the file, also on IPv6.',

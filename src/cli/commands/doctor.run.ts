@@ -66,7 +66,7 @@ function diagnoseAndRender(context: IchorContext, evidence: Evidence) {
 
 /** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */
 function diagnoseReportFile(context: IchorContext, file: string): ReturnType<typeof diagnoseAndRender> {
-  const hint = 'Write one with `ichor doctor --report FILE`.';
+  const hint = 'Write a report with `ichor doctor --report FILE`.';
   const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
   if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });

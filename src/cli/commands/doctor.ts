@@ -66,7 +66,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
       from: {
         kind: 'parsed',
         parse: String,
-        brief: 'Diagnose such a report instead of the cluster',
+        brief: 'Diagnose a file from --report instead of the cluster',
         optional: true,
         placeholder: 'FILE',
       },

@@ -100,12 +100,14 @@ function adviceFor(members: readonly MemberReport[]): readonly string[] {
   const full = named(({ usedBytes, quotaBytes }) => usedBytes > NEAR_QUOTA * quotaBytes);
   if (full !== '')
     return [
-      `The data of ${full} is near the quota, at which all writes stop. Delete objects, or raise \`quota-backend-bytes\` in \`cluster.etcd.extraArgs\`.`,
+      `The etcd data on ${full} is near the quota, at which all writes stop. Delete objects, or raise \`quota-backend-bytes\` in \`cluster.etcd.extraArgs\`.`,
     ];
   const sparse = named(
     ({ sizeBytes, usedBytes, quotaBytes }) =>
       sizeBytes > NEAR_QUOTA * quotaBytes ||
       (sizeBytes > 2 * usedBytes && sizeBytes - usedBytes > MIN_DEFRAG_GAIN_BYTES),
   );
-  return sparse === '' ? [] : [`The file of ${sparse} is much larger than its data. \`ichor etcd defrag\` shrinks it.`];
+  return sparse === ''
+    ? []
+    : [`The etcd database file on ${sparse} is much larger than its data. \`ichor etcd defrag\` shrinks it.`];
 }

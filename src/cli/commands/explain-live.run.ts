@@ -19,7 +19,10 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
   ];
   if (!known.includes(name))
     throw new IchorError('not-found', `${cluster.file} has no feature and no hardware ${JSON.stringify(name)}`, {
-      hint: known.length === 0 ? 'It names none.' : `It has ${[...new Set(known)].join(', ')}.`,
+      hint:
+        known.length === 0
+          ? 'The cluster file lists no features or hardware.'
+          : `The cluster file has ${[...new Set(known)].join(', ')}.`,
     });
   const surroundings = openSurroundings(context, flags);
   const bundle = await openBundle(context, cluster);

@@ -31,7 +31,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     });
   if (given.includes('listen'))
     throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service follow it', {
-      hint: 'Leave it out.',
+      hint: 'Remove --listen.',
     });
   const wish = {
     image,
@@ -50,7 +50,9 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
 function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
   const other = (['image', 'namespace', 'replicas', 'volume'] as const).find((name) => flags[name] !== undefined);
   if (other !== undefined)
-    throw new IchorError('invalid-input', `--${other} is for Kubernetes`, { hint: 'Leave it out with --for systemd.' });
+    throw new IchorError('invalid-input', `--${other} is for Kubernetes`, {
+      hint: 'Omit this flag with --for systemd.',
+    });
   const kept = ['PATH', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME'];
   const ofStore = ['ICHOR_STORE', 'ICHOR_STORE_KUBECONFIG', 'ICHOR_STORE_CONTEXT'];
   return renderWatchUnit({
@@ -75,7 +77,7 @@ function flagsAmong(words: readonly string[]): readonly string[] {
   const unknown = names.find((name) => !watchCommand.usesFlag(camel(name), 'allow-kebab-for-camel'));
   if (unknown === undefined) return names;
   throw new IchorError('invalid-input', `\`ichor watch\` has no flag --${unknown}`, {
-    hint: '`ichor watch --help` lists them.',
+    hint: '`ichor watch --help` lists the valid flags.',
   });
 }
 

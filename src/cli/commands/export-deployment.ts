@@ -16,7 +16,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
   loader: async () => (await import('./export-deployment.run.ts')).runExportDeployment,
   parameters: {
     flags: {
-      for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'What runs it', default: 'kubernetes' },
+      for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'The platform to run on', default: 'kubernetes' },
       image: {
         kind: 'parsed',
         parse: matching(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.3.0'),

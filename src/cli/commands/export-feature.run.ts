@@ -50,7 +50,7 @@ function filesOf(cluster: Cluster, name: string): readonly FeatureFile[] {
   }
   const others = names.filter((other) => featureFiles(cluster, other).length > 0);
   throw new IchorError('invalid-input', `feature ${name} has no files to write`, {
-    hint: `\`ichor explain ${name}\` says what it needs${others.length === 0 ? '' : `; files are there for ${others.join(', ')}`}.`,
+    hint: `\`ichor explain ${name}\` says what it needs${others.length === 0 ? '' : `; files can be exported for ${others.join(', ')}`}.`,
   });
 }
 
@@ -68,6 +68,6 @@ function textOf(feature: string, { name, use, document }: FeatureFile): string {
 function refuseForeign(path: string, shown: string): void {
   if (!existsSync(path) || readTextFile(path, shown).includes(MADE_BY)) return;
   throw new IchorError('refused', `${shown} is there already, and was not written by Ichor`, {
-    hint: 'Nothing was written. Take another folder, or move the file away.',
+    hint: 'Nothing was written. Choose another folder, or move the file away.',
   });
 }

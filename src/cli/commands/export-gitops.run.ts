@@ -14,7 +14,7 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
   const recipe = recipesOf(cluster).find(({ name }) => name === 'gitops');
   if (recipe === undefined)
     throw new IchorError('invalid-input', `${cluster.file} names no GitOps tool`, {
-      hint: 'Write `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` into it.',
+      hint: 'Write `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` in the cluster file.',
     });
   const folder = resolve(this.cwd, flags.to);
   const files = addonFiles(recipe, (place) =>

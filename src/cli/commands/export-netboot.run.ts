@@ -49,7 +49,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     if (config.length > 0 && image.secureboot)
       say(
         this,
-        `warning: ${node.name} boots with Secure Boot, which takes no arguments from outside: write those of \`ichor serve config\` into its image.kernelArgs`,
+        `warning: ${node.name} boots with Secure Boot, which takes no arguments from outside: write the arguments from \`ichor serve config\` into its image.kernelArgs`,
       );
     targets.push(
       flags.download ? await placeFiles(folder, await fetchTarget(node)) : bootTarget(node, image, { config }),
@@ -99,7 +99,7 @@ async function warn(
     for (const { old, exported, by } of sameMachines(files, await groupsBeside(folder, files)))
       say(
         context,
-        `warning: ${join(flags.to, old)} was there before and chooses the same machine as ${exported} (${by}): matchbox may take the old one. Remove it.`,
+        `warning: ${join(flags.to, old)} was there before and chooses the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,
       );
   for (const name of left)
     say(
@@ -149,7 +149,7 @@ function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string
       hint:
         only === undefined
           ? 'Add --server http://HOST:PORT, or write `boot: {server: …}` into the cluster file.'
-          : 'Write a folder for each with --node, or name one with --server.',
+          : 'Export each server’s nodes separately with --node, or choose one server with --server.',
     },
   );
 }
@@ -160,7 +160,7 @@ function checkedServer(text: string, source: string): string {
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.search === '' && url.username === '')
     return text.replace(/\/+$/, '');
   throw new IchorError('invalid-input', `${source} ${JSON.stringify(text)} is not the URL of an HTTP server`, {
-    hint: 'Write http://10.0.4.2:8080: as the machines see it, with its port.',
+    hint: 'Write the URL that the machines use, with its port, such as http://10.0.4.2:8080.',
   });
 }
 

@@ -81,7 +81,7 @@ function contextOf(context: IchorContext, flags: ImportClusterFlags): TalosConte
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a client certificate`, {
     hint:
       names.length === 0
-        ? 'Omni’s talosconfigs have none; `omnictl talosconfig --break-glass` gives one.'
+        ? 'Omni’s talosconfigs have no client certificate; `omnictl talosconfig --break-glass` gives one.'
         : `Choose one with --context: ${names.join(', ')}.`,
   });
 }

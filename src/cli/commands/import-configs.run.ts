@@ -43,7 +43,7 @@ export async function writeImport(
   const missing = 'missing' in made.bundle ? made.bundle.missing : undefined;
   if (secretsTo !== undefined) {
     if ('missing' in made.bundle)
-      throw new IchorError('invalid-input', `no secrets bundle can be made of these configs: ${missing}`);
+      throw new IchorError('invalid-input', `no secrets bundle can be extracted from these configs: ${missing}`);
     const variables = made.variables.filter(({ file }) => file === paths.variables);
     await writeSecretFiles(context, { file: secretsTo, age: flags.age }, { bundle: made.bundle, variables });
   }

@@ -152,6 +152,6 @@ async function refuseWithoutEffect(
   throw new IchorError(
     'refused',
     `${taken.map(nameOf).join(', ')} cannot be written as a patch: ${error?.message ?? `${open.map(nameOf).join(', ')} would still differ`}`,
-    { hint: 'Nothing was written. Write it by hand, under the key of the file that is meant for it.' },
+    { hint: 'Nothing was written. Add the setting by hand, under the matching key of the cluster file.' },
   );
 }

@@ -128,7 +128,7 @@ export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags):
   if (secrets.length === 0 || flags.reveal) return;
   const list = secrets.map(({ place, what }) => `\n  ${place}: ${what}`).join('');
   throw new IchorError('refused', `values from encrypted files would be unencrypted in the cluster file:${list}`, {
-    hint: 'If they are not secret, run the command again with --reveal. Otherwise move them out of the patches first, into a feature that takes a reference.',
+    hint: 'If these values are not secret, run the command again with --reveal. Otherwise move them out of the patches first, into a feature that takes a reference.',
   });
 }
 
@@ -207,7 +207,7 @@ function grouped(differences: readonly ConfigDifference[]): readonly string[] {
   });
 }
 
-/** A whole document is too long to show. */
+/** Describes a difference with its old and new values. Omits the contents of an added or removed document, which would be too long. */
 function valuesText({ path, was, is }: ConfigDifference): string {
   if (was !== undefined && is !== undefined) return `was ${short(was)}, is ${short(is)}`;
   const change = is === undefined ? 'left out' : 'added';

@@ -93,7 +93,7 @@ async function encrypted(
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
   const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
   if (!createRedactor(variables.map(({ value = '' }) => value)).holdsSecret(text)) return text;
-  throw new IchorError('refused', `the rule in .sops.yaml for ${file} would leave secrets of it in the clear`, {
+  throw new IchorError('refused', `the rule in .sops.yaml for ${file} would leave some secrets in the clear`, {
     hint: 'Remove encrypted_regex and similar keys from the rule, so that it encrypts everything.',
   });
 }
@@ -102,7 +102,7 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
   const rule = await findCreationRule(resolve(context.cwd, file), readOptionalFile);
   if (age !== undefined) return { ...rule, recipients: age };
   if (rule !== undefined) return rule;
-  throw new IchorError('secret-unavailable', `${file} cannot be encrypted: no rule of a .sops.yaml fits it`, {
+  throw new IchorError('secret-unavailable', `${file} cannot be encrypted: no .sops.yaml rule matches its path`, {
     hint: 'Write a .sops.yaml with a rule for *.sops.yaml first (docs/guide/secrets.md shows one), or give a public key with --age age1….',
   });
 }

@@ -114,7 +114,7 @@ function talconfigOf(context: IchorContext, path: string): string {
   const found = ['talconfig.yaml', 'talconfig.yml'].map((name) => join(full, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no talconfig.yaml in ${path}`, {
-    hint: suggestImporter(full, 'talhelper') ?? 'Name its folder, or the file itself.',
+    hint: suggestImporter(full, 'talhelper') ?? 'Pass the path of talconfig.yaml, or of its folder.',
   });
 }
 
@@ -129,7 +129,7 @@ function namedFiles(context: IchorContext, names: readonly string[] | undefined)
   });
 }
 
-/** Relative to the cluster file, so that both can move together. */
+/** Returns `target` relative to the cluster file's folder, so that the project can be moved as a whole. */
 function pathFrom(home: string, target: string): string {
   const path = relative(home, target);
   return isAbsolute(path) || path.startsWith('..') ? path : `./${path}`;

@@ -7,7 +7,7 @@ import { endImport } from './import-output.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { ImportConfigsFlags } from './import.ts';
 
-/** A state repeats each rendered chart several times for each node. */
+/** The size limit is high because a Terraform state repeats each rendered chart several times per node. */
 const MAX_STATE_BYTES = 256 * 2 ** 20;
 
 export async function runImportTerraform(this: IchorContext, flags: ImportConfigsFlags, file: string): Promise<void> {
@@ -23,7 +23,7 @@ export async function runImportTerraform(this: IchorContext, flags: ImportConfig
     configs,
     source: 'the state of Terraform',
     schematicTexts: state.schematics,
-    // The text report ends with these resources, as commands.
+    // Only JSON output lists Terraform's resources as notes. The text report prints them as commands at the end.
     notes: [...notes, ...(flags.output === 'json' ? owned : []), AS_WRITTEN],
   });
   say(this, ['', ...leavingTerraform(state)].join('\n'));

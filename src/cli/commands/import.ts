@@ -100,7 +100,7 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       nodes: listFlag('More nodes, which neither Talos nor Kubernetes lists', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Leave out nodes that do not answer', default: false },
       proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
-      proxmoxFingerprint: textFlag('The fingerprint of its certificate, if that is self-signed', 'SHA256'),
+      proxmoxFingerprint: textFlag('The fingerprint of a self-signed Proxmox certificate', 'SHA256'),
       to: textFlag('Write the cluster file here; - prints it (default: cluster.yaml)', 'FILE'),
       secretsTo: textFlag('Write the secrets bundle here (default: secrets.sops.yaml beside the cluster file)', 'FILE'),
       age,

@@ -60,11 +60,11 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
   if (yes && machines === undefined)
     throw wrong(
       '--yes needs --machines N',
-      "The number keeps a missing machine, or somebody else's, from going unnoticed.",
+      "With the expected count, Ichor notices a missing machine, or one that isn't yours.",
     );
   if (!yes && !canAsk(context))
     throw new IchorError('refused', 'there is no terminal to confirm the proposals in', {
-      hint: 'Add --yes --machines N to take them.',
+      hint: 'Add --yes --machines N to accept the proposals.',
     });
   return subnet;
 }

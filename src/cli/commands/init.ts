@@ -40,7 +40,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
         brief: 'Find the machines in maintenance mode in --subnet, and write their file and secrets',
         default: false,
       },
-      yes: { kind: 'boolean', brief: 'With --discover: take the proposals without asking', default: false },
+      yes: { kind: 'boolean', brief: 'With --discover: accept the proposals without asking', default: false },
       machines: {
         kind: 'parsed',
         parse: parseCount,
@@ -58,7 +58,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       },
       workers: { kind: 'parsed', parse: parseCount, brief: 'How many workers', default: '0', placeholder: 'N' },
       subnet: optionalText('The subnet of the machines', 'CIDR'),
-      gateway: optionalText('Its gateway (default: the first address)', 'IP'),
+      gateway: optionalText('The subnet’s gateway (default: the first address)', 'IP'),
       vip: optionalText('A free address in the subnet, as the VIP of the Kubernetes API', 'IP'),
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
       kubernetes: optionalText('Kubernetes version (default: that of this Talos)', 'vX.Y.Z'),

@@ -28,7 +28,7 @@ const REPLACING =
 
 const flags = {
   ...fileFlag,
-  print: { kind: 'boolean', brief: 'Print it instead of merging it into a file', default: false },
+  print: { kind: 'boolean', brief: 'Print the config instead of merging it into a file', default: false },
   to: {
     kind: 'parsed',
     parse: String,
@@ -39,7 +39,7 @@ const flags = {
   days: {
     kind: 'parsed',
     parse: parseDays,
-    brief: 'How long its certificate is valid (default 365)',
+    brief: 'How long the client certificate is valid (default 365)',
     optional: true,
     placeholder: 'DAYS',
   },

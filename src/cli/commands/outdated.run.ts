@@ -57,7 +57,7 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
   const unknown = names.find((name) => !known.has(name));
   if (unknown !== undefined)
     throw new IchorError('invalid-input', `${cluster.file} has no component ${unknown}`, {
-      hint: `It has ${[...known].join(', ')}. Name another cluster file with --file.`,
+      hint: `The components are ${[...known].join(', ')}. Name another cluster file with --file.`,
     });
 }
 

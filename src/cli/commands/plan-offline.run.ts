@@ -47,7 +47,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     await requireClusterAndWarn(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
   );
   const selected = selectNodes(cluster, flags.node);
-  // A reviewer must not approve what `ichor apply` refuses.
+  // Validate the configs first, so that a reviewer cannot approve a plan that `ichor apply` would refuse.
   refuseBroken(context, cluster, await verifyCluster(context, cluster));
   const bundle = await sampleBundle(cluster.talos, context.random);
   const rendered = configsOf(context, cluster, bundle);
@@ -92,7 +92,7 @@ function refuseFlags({ observation, since, out, prune }: PlanFlags): void {
     });
   if (out !== undefined)
     throw new IchorError('invalid-input', 'a plan that was made offline cannot be applied', {
-      hint: 'Leave --offline out to write one with --out.',
+      hint: 'Leave --offline out to save a plan with --out.',
     });
 }
 
@@ -144,7 +144,7 @@ function textAt({ cwd }: IchorContext, revision: string, path: string): string |
     });
   if (known.status !== 0)
     throw new IchorError('not-found', `Git knows no revision ${JSON.stringify(revision)} here`, {
-      hint: 'In a shallow clone, fetch it first: `git fetch --depth 1 origin main`, then name `FETCH_HEAD`.',
+      hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then name `FETCH_HEAD`.',
     });
   const shown = git('show', `${String(known.stdout).trim()}:./${path}`);
   return shown.status === 0 ? String(shown.stdout) : undefined;

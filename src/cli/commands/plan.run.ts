@@ -28,7 +28,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
     throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
-      hint: 'Add --offline, or leave them out to look at the machines.',
+      hint: 'Add --offline, or omit these flags to plan against the running machines.',
     });
   const cluster = await requireClusterAndWarn(context, flags.file);
   const selected = selectNodes(cluster, flags.node);
@@ -116,7 +116,7 @@ function planWithoutSecrets(cluster: Cluster): IchorError {
   return new IchorError(
     'refused',
     `there is no secrets bundle ${cluster.secrets}: a plan that is run later needs the secrets that it was made with`,
-    { hint: 'Make it once with `ichor secrets generate`, or plan without --out.' },
+    { hint: 'Create the bundle with `ichor secrets generate`, or plan without --out.' },
   );
 }
 

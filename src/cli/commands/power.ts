@@ -32,7 +32,7 @@ const cutFlags = {
 } as const;
 
 const GUARDS =
-  'A node that runs is drained first, and the command is refused if etcd would lose quorum or the device controls another machine.';
+  'A running node is drained first, and the command is refused if etcd would lose quorum or the device controls another machine.';
 
 const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   loader: async () => (await import('./power-status.run.ts')).runPowerStatus,
@@ -43,7 +43,7 @@ const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Show what BMCs and plugs report',
-    'It asks only these devices, and needs neither Talos nor Kubernetes. It fails if a device cannot be read or controls another machine than the file describes.',
+    'It asks only these devices, and needs neither Talos nor Kubernetes. It fails if a device cannot be read or controls the wrong machine.',
   ),
 });
 
@@ -89,7 +89,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
       from: {
         kind: 'enum',
         values: ['pxe', 'http', 'usb', 'cd', 'disk', 'bios'],
-        brief: 'What it boots; cd is virtual media',
+        brief: 'The boot source; cd is virtual media',
         default: 'pxe',
       },
       url: {

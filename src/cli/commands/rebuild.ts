@@ -25,7 +25,7 @@ const wipeFlags = {
   node: {
     kind: 'parsed',
     parse: String,
-    brief: 'Only this machine; the cluster goes on',
+    brief: 'Only this machine; the cluster keeps running',
     placeholder: 'NODE',
     optional: true,
   },
@@ -63,7 +63,7 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
   docs: docsOf(
     BRIEFS.rebuild,
     'Bare metal loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
-    'backup and the Secrets under `keep`, and checks images, rights and the way of each node back to maintenance. It then continues as `ichor apply`.',
+    'backup and the Secrets under `keep`, and checks images, permissions, and that each node can return to maintenance mode. It then continues as `ichor apply`.',
     'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is rebuilt already.',
   ),
 });

@@ -65,7 +65,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     const bundle = await throwawayBundle(context, cluster.talos);
     const stage = { cluster, worldFile, clock, bundle, installCni };
     const run = async (): Promise<number> => {
-      // The first plan would warn of each machine that is still booting.
+      // Wait for the machines to boot, or the first plan would warn about each one.
       const off = new Set(startedByIchor(cluster));
       await awaitBoot(
         simulator.simulation,
@@ -236,7 +236,7 @@ function startedByIchor({ nodes }: Cluster): readonly string[] {
   const starts = ({ power, identity, proxmox }: NodeSpec): boolean => {
     if (power === undefined || proxmox?.api !== undefined) return false;
     const { wol, shelly, tasmota, ...others } = power;
-    // The outlets are on, so only a plug with a meter knows that its machine is off.
+    // Simulated outlets start switched on, so only a plug with a power meter can detect that its machine is off.
     const byPlug = [shelly, tasmota].some((plug) => plug?.acRestore === true && plug.minWatts !== undefined);
     return byPlug || (wol !== undefined && identity.macs.length > 0) || canPowerOnUnattended(others);
   };

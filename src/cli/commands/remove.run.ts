@@ -35,7 +35,7 @@ async function removeFromFile(
   if (!edit) {
     say(
       context,
-      `Now delete \`nodes.${node}\` (${place}), or \`ichor apply\` tries to bring it back. --edit does that for you.`,
+      `Now delete \`nodes.${node}\` (${place}), or \`ichor apply\` tries to add the node again. --edit deletes the entry for you.`,
     );
     return;
   }

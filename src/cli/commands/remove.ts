@@ -19,11 +19,11 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
       ...operationFlags,
       keepDisk: {
         kind: 'boolean',
-        brief: 'Do not wipe it; a worker then rejoins if it boots again',
+        brief: 'Do not wipe the node; a worker then rejoins if it boots again',
         default: false,
       },
       deleteVm: { kind: 'boolean', brief: 'Also delete its Proxmox VM, with all disks of that VM', default: false },
-      edit: { kind: 'boolean', brief: 'Also remove it from the cluster file', default: false },
+      edit: { kind: 'boolean', brief: 'Also remove the node from the cluster file', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },
     positional: { kind: 'tuple', parameters: [nodeParameter] },

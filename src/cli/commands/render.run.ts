@@ -21,11 +21,10 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 const OTHER_WAY = '`ichor export` writes the configs all the same';
 
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
-  if (flags.byRole && flags.to === undefined)
-    throw new IchorError('invalid-input', '--by-role is about files: it needs --to FOLDER');
+  if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to FOLDER');
   const cluster = await requireClusterAndWarn(this, flags.file, OTHER_WAY);
   const bundle = await openBundle(this, cluster);
-  // A redacted config reaches no node, so no key is minted for it.
+  // Do not fetch short-lived secrets for redacted output: it never reaches a node, and each fetch may create a new key.
   const fetchesEphemeral = flags.to !== undefined || flags.showSecrets;
   const { features, secrets } = await openFeatures(this, cluster, { fetchesEphemeral });
   const rendered = configsOf(this, cluster, { bundle, features, hasHeldBack: flags.heldBack }, flags);
@@ -61,7 +60,7 @@ async function* configsOf(
     for (const warning of warnings) say(context, `warning: ${node.name}: ${warning}`);
     for (const { path, message } of notices)
       say(context, `notice: ${[node.name, pathText(path)].filter((part) => part !== '').join(' ')}: ${message}`);
-    // The endpoint is checked against all control planes.
+    // Validate every control plane, because the endpoint check needs all of them.
     if (chosen.has(node) || node.role === 'controlplane' || mayBeUnfilled(config)) looked.set(node.name, rendered);
     yield {
       node: node.name,

@@ -19,10 +19,10 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
       ...operationFlags,
       graceful: {
         kind: 'boolean',
-        brief: 'Drain it first; a control plane leaves etcd',
+        brief: 'Drain the node first; a control plane leaves etcd',
         default: true,
       },
-      off: { kind: 'boolean', brief: 'Power it off afterwards instead of rebooting', default: false },
+      off: { kind: 'boolean', brief: 'Power the node off afterwards instead of rebooting', default: false },
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },
     positional: {

@@ -62,7 +62,7 @@ function advertisedHost({ url, insecureHttp }: ServeConfigFlags, listening: stri
   const origin = new URL(serverOrigin(url, '--url'));
   if (origin.protocol === (insecureHttp ? 'http:' : 'https:')) return origin.hostname.replace(/^\[|\]$/g, '');
   throw new IchorError('invalid-input', `--url ${url} does not go with ${insecureHttp ? '--insecure-http' : 'TLS'}`, {
-    hint: insecureHttp ? 'Write http://HOST:PORT.' : 'Write https://HOST:PORT; plain HTTP takes --insecure-http.',
+    hint: insecureHttp ? 'Write http://HOST:PORT.' : 'Write https://HOST:PORT; plain HTTP needs --insecure-http.',
   });
 }
 

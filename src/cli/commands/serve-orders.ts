@@ -76,5 +76,5 @@ const ORDERED = {
   boot: (name: string) =>
     `${name}: gets Talos from the network when it starts the next time. Nothing on its disk changes.`,
   reinstall: (name: string) =>
-    `${name}: its system disk is wiped when it boots from the network the next time, and it is installed anew. Restart it, with the network chosen in its firmware. \`boot ${name}\` takes this back.`,
+    `${name}: its system disk is wiped when it boots from the network the next time, and it is installed anew. Restart the machine, and choose network boot in its firmware. \`boot ${name}\` cancels the wipe.`,
 };

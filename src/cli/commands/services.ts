@@ -17,7 +17,7 @@ export const servicesCommand = buildCommand<ServicesFlags, [string, string?], Ic
       kind: 'tuple',
       parameters: [
         nodeParameter,
-        { brief: 'Only this one, with its history', parse: String, placeholder: 'SERVICE', optional: true },
+        { brief: 'Only this service, with its history', parse: String, placeholder: 'SERVICE', optional: true },
       ],
     },
   },

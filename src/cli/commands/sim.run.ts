@@ -206,7 +206,7 @@ async function readLatencies(path: string, file: string): Promise<Partial<Latenc
     return parseLatencies(JSON.parse(readTextFile(path, file)));
   } catch (reason) {
     throw new IchorError('invalid-input', `${file} holds no latencies: ${messageOf(reason)}`, {
-      hint: `It is a JSON object of milliseconds; the names are ${Object.keys(DEFAULT_LATENCIES).join(', ')}.`,
+      hint: `The file must be a JSON object of milliseconds; the keys are ${Object.keys(DEFAULT_LATENCIES).join(', ')}.`,
       cause: reason,
     });
   }

@@ -6,7 +6,7 @@ import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
 import { parseSpeed } from './rehearse.ts';
 
-/** Written here and not taken from the simulator: help must not load it. */
+/** Examples for `--control`. They are duplicated here, so that printing help does not load the simulator. */
 const CONTROL_EXAMPLES = [
   '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, disk-missing, install-fails, boot-fails, kernel-log, boot-entry, address, images, file',
   '{"machine":"cp-1","power":"off"}               or on',

@@ -47,6 +47,6 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.ui,
     'It prints a link with a token, and serves until it is stopped. The view changes nothing, and follows the files and the runs of other commands.',
-    'On another address than loopback it needs TLS, or --insecure-http.',
+    'On a non-loopback address, the view needs TLS, or --insecure-http.',
   ),
 });

@@ -58,6 +58,6 @@ function refuseIdleFlags({ apply, git, order, branch, fromCommit, allowExec, all
       : [git === undefined ? ofGit.find(([, value]) => value)?.[0] : undefined, 'git'];
   if (flag !== undefined)
     throw new IchorError('invalid-input', `--${flag} has no effect without --${needed}`, {
-      hint: `Add --${needed}, or leave it out.`,
+      hint: `Add --${needed}, or remove --${flag}.`,
     });
 }

@@ -15,7 +15,7 @@ export const wipeCommand = buildCommand<OperationFlags, [string, string], IchorC
       kind: 'tuple',
       parameters: [
         nodeParameter,
-        { brief: 'Its volume: data or u-data, r-raw, EPHEMERAL', parse: String, placeholder: 'VOLUME' },
+        { brief: 'The volume: data or u-data, r-raw, EPHEMERAL', parse: String, placeholder: 'VOLUME' },
       ],
     },
   },

@@ -16,7 +16,7 @@ export function renderSurveys(machines: readonly Survey[]): string {
         memoryBytes === undefined ? 'memory not reported' : binarySize(memoryBytes),
         `Talos ${talos}${platform === 'metal' ? '' : ` (${platform})`}`,
       ];
-      // A virtual card reports -1 as an unsigned number.
+      // Hide an unknown link speed, which virtual NICs report as an unsigned -1.
       const speed = link.speedMbit > 0 && link.speedMbit < 2 ** 31 ? `, ${link.speedMbit} Mbit/s` : '';
       const disks = platform === 'container' ? [] : machine.disks.filter(({ sizeBytes }) => sizeBytes > 0);
       return [
@@ -53,4 +53,4 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
 }
 
 export const DHCP_NOTE =
-  'The addresses become static. If DHCP gave them out, reserve them there, or take them out of its pool.';
+  'The addresses become static. If they came from DHCP, reserve them on the DHCP server, or exclude them from its pool.';

@@ -27,12 +27,15 @@ function schemaPath({ cwd }: IchorContext, file: string): string {
   return resolve(cwd, dirname(file), SCHEMA_FILE);
 }
 
-/** On one line, so that it stays out of the way in diffs. */
+/** The JSON Schema on a single line, to keep diffs short. */
 function schemaText(): string {
   return `${JSON.stringify(clusterJsonSchema())}\n`;
 }
 
-/** Values from flags and answers are checked by the rules of the file. Placeholders are marked in the file, so they get no warning. */
+/**
+ * Validates the generated cluster file, to catch bad values from flags and prompts. Placeholders get no warning, since the file already marks
+ * them.
+ */
 export async function refuseWrongValues(context: IchorContext, file: string, text: string): Promise<void> {
   const { findings } = await loadConfigured({ path: file, readFile: (path) => (path === file ? text : undefined) });
   const errors = findings.filter(({ severity }) => severity === 'error');

@@ -15,7 +15,7 @@ export interface View {
   readonly colours: Colours;
 }
 
-/** `59 min 59 s` and the gap before it. */
+/** The width of the elapsed time column: `59 min 59 s` plus the gap before it. */
 const CLOCK_WIDTH = 13;
 /** The minimum text width. Below it, elapsed times are hidden. */
 const MIN_TEXT_WIDTH = 20;
@@ -56,7 +56,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   };
   const labels = rows.map(({ names }) => nodeNames(names));
   const nameWidth = Math.min(Math.max(0, ...labels.map(({ length }) => length)), Math.floor(columns / 3));
-  // The mark, two gaps, and a column that stays free: terminals wrap at the last one.
+  // Reserve 5 columns: the status mark, two gaps, and the last column, at which terminals wrap.
   const left = columns - nameWidth - 5;
   const hasClocks = left - CLOCK_WIDTH >= MIN_TEXT_WIDTH;
   const room = hasClocks ? left - CLOCK_WIDTH : left;

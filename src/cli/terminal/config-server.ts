@@ -21,7 +21,7 @@ function describe(event: ConfigServerEvent): string {
     case 'served':
       return `${event.node}: has its config`;
     case 'not-delivered':
-      return `${event.node}: the connection broke before all of it was sent; it may ask again`;
+      return `${event.node}: the connection broke before the whole config was sent; the machine may ask again`;
     case 'installed':
       return `${event.node}: is installed; its config is no longer served`;
     case 'turned-away':

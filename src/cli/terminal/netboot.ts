@@ -62,7 +62,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
         `${nameOf(event)} waits: ${why}`,
         `  it is ${describeMachine(machine)}`,
         `  Yours? \`ichor add NAME --mac ${machine.mac ?? 'MAC'} --disk nvme\` writes it into the file, and it continues by itself.`,
-        '  If it is a node that boots from another card than the file lists, add this MAC to the end of its `mac` list.',
+        '  If this is a known node that boots from an unlisted NIC, add this MAC to the end of its `mac` list.',
       ].join('\n');
   }
 }
@@ -94,7 +94,7 @@ export function introduceNetboot(introduction: NetbootSummary): readonly string[
   return [
     `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C ends it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
-    ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be told from others`),
+    ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be identified`),
     ...describeDhcpSetup(introduction),
     ...introduction.remote.map(
       (one) =>
@@ -107,7 +107,7 @@ export function introduceNetboot(introduction: NetbootSummary): readonly string[
 }
 
 const IPXE_CURE =
-  'Debian has it in the package ipxe (for ARM64 since Debian 13), https://ipxe.org for all; --ipxe names the folder.';
+  'Install the Debian package ipxe (for ARM64 since Debian 13), or download iPXE from https://ipxe.org and pass its folder with --ipxe.';
 const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
   bios: 'BIOS without iPXE',
   'uefi-x64': 'UEFI',

@@ -76,7 +76,7 @@ function foundSettings(scene: PlanScreen): readonly string[] {
   return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
 }
 
-/** An upgrade leaves the old installer in the config of every node. Nobody has edited that, so only `--verbose` mentions it. */
+/** Describes differences that have no effect. The stale installer that every upgrade leaves in the config is shown only with `--verbose`. */
 function inertDifferences(scene: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
     why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));

@@ -16,7 +16,7 @@ export function renderSteps(scene: PlanScreen): readonly string[] {
   ];
 }
 
-/** A table that is wider than the terminal becomes a list. */
+/** Renders the steps as a table, or as a list if the table is wider than the terminal. */
 function renderTable({ plan, colours, columns }: PlanScreen): string {
   const numbers = new Map(plan.steps.map((step, index) => [step.id, index + 1]));
   const rows = plan.steps.map((step, index) => [

@@ -21,7 +21,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const others = conditions.filter((condition) => isPassedOrSkipped(condition) || !message.includes(condition.message));
   const word =
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
-  // After a failure the doctor has printed the causes.
+  // List causes only if the run did not fail. After a failure, the doctor has already printed them.
   const isEnded = exit === 0 || exit === 2;
   const state = nodes === undefined || !isEnded ? undefined : stateOf(nodes);
   return [

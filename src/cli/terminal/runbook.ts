@@ -55,7 +55,7 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
     ...(proxmox?.api === undefined ? [] : ['Proxmox VE']),
   ];
   return [
-    // A console address may carry a login.
+    // Strip any credentials from the console URL.
     [
       'Console',
       screen === undefined ? 'none in the file' : code(screen.replace(/\/\/[^/@\s]*@/, '//')).replaceAll('|', '\\|'),
@@ -125,10 +125,10 @@ function symptoms({ proxmox, boot }: NodeSpec): readonly string[] {
 }
 
 function lossText(cluster: Cluster, { role }: NodeSpec): string {
-  const loss = 'This erases its config and what its pods keep on it.';
+  const loss = 'This erases the machine config and the local data of pods.';
   if (role === 'worker') return loss;
   return controlPlanes(cluster).length === 1
-    ? `${loss} It has the only copy of etcd: make sure that you have a backup.`
+    ? `${loss} This node has the only copy of etcd: make sure that you have a backup.`
     : `${loss} It also erases its copy of etcd: \`ichor status\` must show that the others have a quorum.`;
 }
 

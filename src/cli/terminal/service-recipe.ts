@@ -40,13 +40,13 @@ export function renderUnits(recipe: UnitRecipe): string {
   ].join('\n');
 }
 
-/** `WorkingDirectory=` and `User=` have no escapes, and systemd joins a line that ends in a backslash to the next. */
+/** Rejects text that would break a unit file: `WorkingDirectory=` and `User=` have no escapes, and a trailing backslash continues the line. */
 function refuseLineBreak(text: string): void {
   if (!/\p{Cc}|\\$/u.test(text)) return;
   throw new IchorError(
     'invalid-input',
     `${JSON.stringify(text)} cannot be written into a systemd unit: it has a control character, or ends in a backslash`,
-    { hint: 'Rename it, or run the command from another folder.' },
+    { hint: 'Change that name or path, or run the command from another folder.' },
   );
 }
 
@@ -108,7 +108,7 @@ export interface WatchRecipe extends Pick<ServiceRecipe, 'command' | 'folder' | 
   readonly variables: readonly string[];
 }
 
-/** The home directory stays writable: it has the locks that the service shares with the user's commands. */
+/** Renders the systemd unit for `ichor watch`. The home directory stays writable, because it holds the locks shared with the user's commands. */
 export function renderWatchUnit({ command, folder, user, variables }: WatchRecipe): string {
   for (const text of [...command, folder, user, ...variables]) refuseLineBreak(text);
   const quoted = (text: string): string => `"${escaped(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
@@ -146,7 +146,7 @@ LockPersonality=yes
 WantedBy=multi-user.target`;
 }
 
-/** `%` begins a specifier. */
+/** Escapes `%`, which starts a systemd specifier. */
 function escaped(text: string): string {
   return text.replaceAll('%', '%%');
 }

@@ -68,7 +68,7 @@ function renderNodes(view: StatusView, nodes: readonly NodeObservation[]): strin
 
 function renderCauses(view: StatusView): string {
   const { observation, conditions, colours, selected, hasEvidence } = view;
-  // Errors of other nodes stay, since they explain the headline.
+  // Show errors even for unselected nodes, since they explain the headline.
   const causes = view.causes.filter(
     ({ severity, nodes }) =>
       severity === 'error' || nodes.length === 0 || nodes.some((node) => selected?.has(node) !== false),

@@ -28,7 +28,7 @@ function wrapLine(line: string, columns: number): string {
   return [...lines, current].join('\n');
 }
 
-/** Columns of tables are three spaces apart. */
+/** The indent for continuation lines. Three or more spaces are taken as the gap between table columns. */
 function hangingIndent(line: string, columns: number): number {
   const start = textWidth(/^\s*/.exec(line)?.[0] ?? '');
   const last = [...line.matchAll(/\S {3,}(?=\S)/g)].at(-1);

@@ -99,7 +99,7 @@ function branchOf({ commit, name, semver, tag, branch }: Fields): string | undef
   return semver || tag ? undefined : String(branch || 'master');
 }
 
-/** Often only the children of the root decrypt, with a Secret of the usual name. */
+/** Reads Flux's age keys. Checks every Kustomization, because often only the root's children use decryption. The Secret defaults to `sops-age`. */
 async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<string> {
   const all = [root, ...(await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'))];
   const [name = 'sops-age', ...more] = new Set(
@@ -112,7 +112,7 @@ async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<stri
     reading.note(
       'lost',
       `decryption keys in ${lost.join(', ')}`,
-      'the file takes the age keys of one Secret; list these Secrets under `keep.secrets`',
+      'a cluster file supports age keys from only one Secret; list these Secrets under `keep.secrets`',
     );
   if (keys.length > 0) noteOtherSecret(reading, name, 'sops-age');
   return keys.map(([, value]) => value).join('\n');

@@ -26,7 +26,7 @@ export function publicValues(
   known: KnownSecrets = { names: [], texts: [] },
 ): Fields | undefined {
   const [open, secret] = withoutValues(values, (name, value, siblings) =>
-    // A certificate is of no use without its key, and would keep the chart from making a new pair.
+    // Drop a certificate along with its key. Alone it is useless, and would stop the chart from generating a new pair.
     /\.(cert|crt)$/.test(name) ? Boolean(siblings['key']) : isSecret(name, value, known),
   );
   const [kept, nulls] = withoutValues(open, (_, value) => value === null);

@@ -58,7 +58,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   }
   if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);
   const other = second === undefined ? 'the machine configs ask for flannel' : `${second.product} runs too`;
-  reading.note('lost', first.product, `${other}, and the file takes one CNI`);
+  reading.note('lost', first.product, `${other}, and a cluster file supports only one CNI`);
   return undefined;
 }
 
@@ -69,7 +69,7 @@ function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | und
     tools[0];
   const other = tools.find(({ product }) => product !== tool?.product);
   if (other !== undefined)
-    reading.note('lost', other.product, `${tool?.product} runs too, and the file takes one tool`);
+    reading.note('lost', other.product, `${tool?.product} runs too, and a cluster file supports only one GitOps tool`);
   return tool && unlessInstalledByTalos(reading, tool);
 }
 

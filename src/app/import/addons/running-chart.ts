@@ -41,7 +41,7 @@ export async function readRunningChart(
   for (const input of chart?.unknown ?? [])
     reading.note('lost', input, 'the import cannot read this input of the chart; add its settings to `values`');
   if (!/:\/\/[^/]*@/.test(chart?.location?.repository ?? chart?.location?.chart ?? '')) return chart;
-  reading.note('lost', 'the chart repository', 'its URL has a login, so the file names the public one');
+  reading.note('lost', 'the chart repository', 'its URL has a login, so the cluster file uses the public repository');
   return chart && { ...chart, location: undefined };
 }
 
@@ -127,7 +127,7 @@ async function fluxLocation({ list, note }: AddonReading, release: LiveObject): 
   note(
     'lost',
     `the source of ${objectName(release)}`,
-    'it needs a login or is not a chart repository, so the file names the public one',
+    'it needs a login or is not a chart repository, so the cluster file uses the public repository',
   );
   return undefined;
 }

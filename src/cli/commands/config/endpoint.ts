@@ -1,4 +1,4 @@
-/** The endpoint of the Kubernetes API as `talosctl gen config` takes it. */
+/** Validates the Kubernetes API endpoint argument, in the form that `talosctl gen config` accepts. */
 import { IchorError } from '../../../base/errors.ts';
 import { tablesOf } from '../../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../../../talos/values/go-url.ts';

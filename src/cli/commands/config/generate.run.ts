@@ -93,7 +93,7 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
   if (flags.withSecrets === undefined) {
     say(
       context,
-      'warning: new secrets were made for these files. For a cluster that exists, give its own with --with-secrets, or its nodes will refuse you.',
+      'warning: new secrets were made for these files. For an existing cluster, pass its secrets with --with-secrets, or its nodes will reject these credentials.',
     );
     return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }

@@ -27,7 +27,7 @@ export function migrateOperations(
       'invalid-input',
       `${file} is ${refusal}, and it cannot be safely converted to a merge: ${which}`,
       {
-        hint: 'Nothing was changed. Write it as a strategic merge: the keys as in the config, with their values.',
+        hint: 'Nothing was changed. Rewrite the patch as a strategic merge, which has the same structure as the config.',
       },
     );
   }

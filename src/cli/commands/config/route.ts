@@ -181,14 +181,14 @@ const migrate = buildCommand<MigrateFlags, [string], IchorContext>({
       from: {
         kind: 'parsed',
         parse: String,
-        brief: 'Talos version that it was written for',
+        brief: 'Talos version that the file was written for',
         default: 'v1.11',
         placeholder: 'vX.Y',
       },
       to: {
         kind: 'parsed',
         parse: String,
-        brief: 'Talos version to write it for',
+        brief: 'Talos version to migrate to',
         default: tagOf(NEWEST.patch),
         placeholder: 'vX.Y',
       },

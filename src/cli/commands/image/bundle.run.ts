@@ -82,17 +82,17 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   if (flags.kubernetes && flags.image === undefined)
     say(
       this,
-      'CoreDNS, etcd, pause and the CNI are not in it: name them with --image; `talosctl image default` lists them.',
+      'CoreDNS, etcd, pause and the CNI are not in the bundle: name them with --image; `talosctl image default` lists them.',
     );
 }
 
 export async function runBundleVerify(this: IchorContext, flags: OutputFlags, folder: string): Promise<void> {
   const problems = await verifyBundle(resolve(this.cwd, folder));
   if (flags.output === 'json') printJson(this, { folder, ok: problems.length === 0, problems });
-  else if (problems.length === 0) print(this, `${folder} is whole.`);
+  else if (problems.length === 0) print(this, `${folder} is intact.`);
   else print(this, problems.map(({ of, sha256, why }) => `${of}: ${sha256.slice(0, 12)} ${why}`).join('\n'));
   if (problems.length === 0) return;
-  say(this, 'Make it again with `ichor image bundle create`, or copy it again.');
+  say(this, 'Recreate the bundle with `ichor image bundle create`, or copy it again.');
   throw new Exit(3);
 }
 
@@ -113,7 +113,7 @@ function factoryOf(nodes: readonly NodeSpec[]): string {
   const [only = PUBLIC_FACTORY, ...others] = factories;
   if (others.length === 0) return only;
   throw new IchorError('unsupported', `the nodes have images of several factories: ${factories.join(', ')}`, {
-    hint: 'Make a bundle for each, with --node.',
+    hint: 'Create one bundle per factory, selecting its nodes with --node.',
   });
 }
 

@@ -44,7 +44,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
         if (image.kind === 'same') return `${colours.green('=')} ${node}: runs the wanted image`;
         if (image.kind === 'unknown') return `${colours.dim('?')} ${node}: ${image.why}`;
         return [
-          `${colours.yellow('~')} ${node}: takes an upgrade`,
+          `${colours.yellow('~')} ${node}: needs an upgrade`,
           ...image.drift.text.map((text) => `    ${text}`),
         ].join('\n');
       });

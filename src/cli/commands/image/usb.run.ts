@@ -50,7 +50,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
     throw new IchorError('refused', `${device.path} is not written to: ${refusals.join('; ')}`, {
       hint: '`ichor image usb NODE` without --device lists the usable disks.',
     });
-  say(this, `${describeBlockDevice(device)}\nAll that is on it will be lost.`);
+  say(this, `${describeBlockDevice(device)}\nAll data on this device will be lost.`);
   const given = flags.confirm?.filter((word) => word.replace(/^publish:/, '') !== factoryHost(node)) ?? [];
   const confirmation = given[0]?.replace(/^erase:/, '') ?? (await ask(this, device));
   const written = await writeMedia(

@@ -49,7 +49,7 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
   if (unlisted.length > 0)
     say(
       this,
-      `warning: ${unlisted.join(', ')} can still decrypt it, and is not in .sops.yaml\n  hint: Run this again with --age and the keys that stay.`,
+      `warning: ${unlisted.join(', ')} can still decrypt it, and is not in .sops.yaml\n  hint: Run this again with --age, listing only the keys that should keep access.`,
     );
 }
 

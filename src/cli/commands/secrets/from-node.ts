@@ -27,7 +27,7 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
     session.close();
   }
   throw new IchorError('not-found', `${node} has no machine config: it is in maintenance`, {
-    hint: 'Name a control plane that runs.',
+    hint: 'Name a running control plane.',
   });
 }
 
@@ -36,7 +36,7 @@ async function openContext(context: IchorContext, flags: FromNodeFlags): Promise
   const text = await readOptionalFile(resolve(context.cwd, file));
   if (text === undefined) {
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {
-      hint: 'Name one with --talosconfig. It must be of the role os:admin; without any, only the disk of a control plane still has the secrets.',
+      hint: 'Pass a talosconfig that has the role os:admin with --talosconfig. Without one, the secrets can be read only from a control plane’s disk.',
     });
   }
   const { context: current, contexts } = parseTalosconfig(text, file);
@@ -48,7 +48,7 @@ async function openContext(context: IchorContext, flags: FromNodeFlags): Promise
   });
 }
 
-/** `10.0.4.101`, `cp-1.example:50000`, `[fd00::1]:50000`, `fd00::1`. */
+/** Parses a node address, such as `10.0.4.101`, `cp-1.example:50000`, `[fd00::1]:50000` or `fd00::1`. */
 function parseTarget(text: string): TalosTarget {
   const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d{1,5}))?$/.exec(text);
   const host = match?.[1] ?? match?.[2] ?? text;

@@ -13,7 +13,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
   const { keep } = cluster;
   if (keep === undefined)
     throw new IchorError('invalid-input', `${cluster.file} names no Secrets that are to be kept`, {
-      hint: 'Write `keep: {secrets: [NAMESPACE/NAME, …]}` into it.',
+      hint: 'Write `keep: {secrets: [NAMESPACE/NAME, …]}` in the cluster file.',
     });
   const bundle = await openBundle(this, cluster);
   const surroundings = openSurroundings(this, flags);
@@ -34,7 +34,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     const names = items.flatMap(({ kind, metadata }) =>
       kind === 'Secret' ? [`${metadata.namespace ?? 'default'}/${metadata.name}`] : [],
     );
-    say(this, `${file}: ${names.join(', ')}. A new cluster gets them before GitOps starts.`);
+    say(this, `${file}: ${names.join(', ')}. A new cluster gets these Secrets before GitOps starts.`);
   } finally {
     await lifecycle.close();
   }
