@@ -1,13 +1,13 @@
 /**
- * Checks who holds the Kubernetes API endpoint, and whether it answers. Never fails a run, since the endpoint may be unreachable only from
- * this computer.
+ * Checks who holds the Kubernetes API endpoint, and whether it answers. Silence does not fail a run, since the endpoint may be
+ * unreachable only from this computer. The exception is the VIP with a port other than the API server's.
  */
 import { messageOf } from '../../base/errors.ts';
 import { BALANCER_HINT, balancerProblems, type BalancerReport } from '../../kubernetes/balancer-look.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
-import { skipped, succeeded, waiting, type HealthCheck, type HealthInput } from '../check.ts';
+import { failed, skipped, succeeded, waiting, type HealthCheck, type HealthInput } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import type { ClientFailure } from '../condition.ts';
 
@@ -51,7 +51,8 @@ export const endpoint: HealthCheck = {
           ? ''
           : `; look at ${outside ?? 'the machine at that address'}, and whether it knows the control planes`;
         const message = `${host}${held} does not answer on ${port}: ${messageOf(reason)}; ${behind}${hint}`;
-        return { ...waiting(message, evidence), failure: failureOf(reason) };
+        const isWrongPort = isVip && port !== own.target.port;
+        return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: failureOf(reason) };
       } finally {
         session.close();
       }
