@@ -29,6 +29,8 @@ import type { Recipe } from './recipe.ts';
 import { changedValues, isOtherVersion, releaseChanges } from './release-changes.ts';
 import { comparableContent, secretManifest } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
+import { recipeText } from './recipes.ts';
+import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
 
 export interface ObserveTools {
   readonly server: ObjectServer;
@@ -65,7 +67,10 @@ export async function observeAddon(
   return {
     ...runningAddon(addon),
     title: [inventory.title.split(' ')[0], version].filter(Boolean).join(' '),
-    ...optional('digest', inventory.digest),
+    ...optional(
+      'digest',
+      recipe && runsAsDeclared(addon, recipe) ? tools.digest(recipeText(recipe)) : inventory.digest,
+    ),
     proved: inventory.proved ?? [],
     size: otherOwner === undefined ? objects.length : handedOver.length,
     missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),
@@ -76,6 +81,25 @@ export async function observeAddon(
     handedOver,
     ...Object.fromEntries(Object.entries(details).filter(([, list]) => list.length > 0)),
   };
+}
+
+/**
+ * True if the release of a built-in chart already has the recipe's version and values. The recorded digest can still differ, because it
+ * also covers how the cluster file spells them: an import pins the running version and writes out the default values.
+ */
+function runsAsDeclared(addon: LiveAddon, recipe: Recipe): boolean {
+  const { source, objects, secrets = [], latest, written } = recipe;
+  const isBuiltInChart = source.kind === 'chart' && latest !== undefined && written?.mirror === undefined;
+  const hasOnlyRelease = objects.length + secrets.length + addon.plain.length === 0;
+  return (
+    isBuiltInChart &&
+    hasOnlyRelease &&
+    addon.otherOwner === undefined &&
+    addon.inventory?.digest?.startsWith(FROM_GIT) === false &&
+    addon.version !== undefined &&
+    recipe.version === addon.version &&
+    releaseChanges(recipe, addon).length === 0
+  );
 }
 
 export function runningAddon({ name, version, release }: LiveAddon): RunningAddon {

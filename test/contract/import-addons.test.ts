@@ -342,3 +342,10 @@ test('a rebuild says so if it cannot read the workloads', async () => {
 
   expect(Object.keys(await rebuildWarnings(world))).toEqual(['rebuild-without-cni', 'workloads-unread']);
 });
+
+test('Cilium that Ichor has installed is imported with an empty plan', async () => {
+  const before = await clusterWith([], FILE.replace('cni: none', 'cni: cilium'));
+  expect(await before.apply()).toMatchObject({ exit: 0 });
+
+  expect((await imported(before)).cni).toMatchObject(ciliumKeys(IPAM, { version: '1.20.0' }));
+});
