@@ -13,6 +13,7 @@ import type { ImportNote } from '../../spec/import/note.ts';
 import { verifyCluster } from '../../app/project/verify.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
+import { createSchema } from '../onboarding/new-file.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';
 import { openSurroundings } from '../world.ts';
 import type { ImportFlags } from './import.ts';
@@ -74,7 +75,10 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
     await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), patch);
     say(context, `Wrote a long patch to ${path}, beside the cluster file.`);
   }
-  if (to !== undefined) await replacePrivateFile(resolve(context.cwd, to), report.text);
+  if (to !== undefined) {
+    await replacePrivateFile(resolve(context.cwd, to), report.text);
+    await createSchema(context, to);
+  }
   const { text, notes, differences, findings, notCompared } = report;
   if (flags.output === 'json') {
     const file = to === undefined ? { spec: text } : { file: to };

@@ -10,6 +10,11 @@ import { say } from '../output.ts';
 
 export async function writeNewFile(context: IchorContext, file: string, text: string): Promise<void> {
   if (!(await createFile(resolve(context.cwd, file), text))) throw fileExists(file);
+  await createSchema(context, file);
+}
+
+/** Keeps an existing schema file. */
+export async function createSchema(context: IchorContext, file: string): Promise<void> {
   await createFile(schemaPath(context, file), schemaText());
 }
 
