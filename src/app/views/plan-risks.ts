@@ -8,6 +8,7 @@ import {
   outcomeOf,
   skippedGates,
   traitsOf,
+  withoutCover,
   withoutNodeName,
   consentToken,
   consentTokens,
@@ -119,7 +120,9 @@ function isGiven({ givenAs }: PlannedConsent): boolean {
   return givenAs !== undefined;
 }
 
-function flagOf(consents: readonly PlannedConsent[]): string {
+/** A consent that was given by its own value is not shown as the value that would also cover it. */
+function flagOf(planned: readonly PlannedConsent[]): string {
+  const consents = planned.map((one) => (isGiven(one) && one.givenAs !== one.coveredBy ? withoutCover(one) : one));
   const words = consentTokens(consents);
   const patterns = consents.map(
     (one) => one.coveredBy ?? (one.node ? consentToken(one).replace(`:${one.node}`, ':NODE') : consentToken(one)),

@@ -14,6 +14,7 @@ export {
   skippedGates,
   consentToken,
   consentTokens,
+  withoutCover,
   type Consent,
   type PlannedConsent,
 } from './consent/consent.ts';

@@ -62,6 +62,10 @@ export function consentTokens(consents: readonly Consent[]): readonly ConsentTok
   return [...new Set(consents.map((consent) => consent.coveredBy ?? consentToken(consent)))];
 }
 
+export function withoutCover({ coveredBy: _, ...single }: Consent): Consent {
+  return single;
+}
+
 /** Formats the flag for a hint, optionally after `command`: `` `--confirm reboot:w-1,reboot:w-2` ``. */
 export function confirmText(words: readonly ConsentToken[], command = ''): string {
   return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(words)].map(shellWord).join(',')}\``;

@@ -17,6 +17,7 @@ import {
   consentTokens,
   type Confirmed,
   type Consent,
+  withoutCover,
 } from '../consent/consent.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -72,11 +73,6 @@ export function violationsOf(
       return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
     }),
   ];
-}
-
-function withoutCover(consent: Consent): Consent {
-  const { coveredBy: _, ...single } = consent;
-  return single;
 }
 
 /**
