@@ -17,7 +17,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Ending the whole cluster by `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
   ],
   'destroy:CLUSTER/system-disks': [
-    "The same, and erasing every system disk that the plan lists. It covers no data disk. In a terminal, type the cluster's name instead.",
+    "The same, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
   ],
   'skip:way-back/NODE': ['A wipe although Ichor cannot show that the machine comes back in maintenance mode.'],
   'reboot:NODE': [

@@ -401,6 +401,18 @@ describe('a rebuild with the next minor in the file', () => {
     expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
   });
 
+  test('shows the release notes, and needs no second word for the only control plane', async () => {
+    const text = homeCluster({ controlPlanes: 1, workers: 0 });
+    const world = await operatorWorld(next(text), { inside: await up(text), confirmed: ['destroy:home/system-disks'] });
+
+    const { plan } = await world.using((opened) => opened.preview(rebuildAll(), new AbortController().signal));
+    const result = await run(world, rebuildAll());
+
+    expect(plan.findings.map(({ rule }) => rule)).toContain('talos-change');
+    expect(result, `${result.message} ${result.hint}`).toMatchObject({ exit: 0 });
+    expect(world.simulation.view('cp-1').machine.run?.image.talos).toBe('v1.14.1');
+  });
+
   test('is refused before any wipe, and names `ichor apply`, where that Talos cannot run the new cluster', async () => {
     const world = await metal(next(METAL).replace(/^kubernetes: .*/m, 'kubernetes: v1.37.0'));
 

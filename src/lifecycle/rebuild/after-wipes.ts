@@ -20,7 +20,7 @@ import { barringFindings, partForNodes, type Plan } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
 import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
-import { upgrade } from '../talos-upgrade/index.ts';
+import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upgrade/index.ts';
 import { buildAnew, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
@@ -33,8 +33,8 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
   return only === undefined ? plan : partForNodes(plan, new Set([only]));
 }
 
-/** Adds the step that announces the new cluster or node, and the consents that it will need. Throws if the build would fail. */
-export function announceBuild(draft: Draft, only: string | undefined): void {
+/** Adds the step that announces the new cluster or node, and the consents that it will need. Returns the release notes for its upgrades, and throws if the build would fail. */
+export function announceBuild(draft: Draft, only: string | undefined): readonly Finding[] {
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
   const errors = [
@@ -62,6 +62,11 @@ export function announceBuild(draft: Draft, only: string | undefined): void {
     waitingFor: 'the next plan',
     estimateMs: plan.estimateMs,
   });
+  const rebuilt = input.cluster.nodes.filter(({ name }) => (only ?? name) === name);
+  return [
+    ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos]))),
+    ...newerReleaseFindings(input.cluster),
+  ];
 }
 
 /**

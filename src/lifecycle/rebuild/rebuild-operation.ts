@@ -58,8 +58,7 @@ export function rebuildAll({
     const draft = draftOf(input);
     planClusterTeardown(draft, teardown);
     if (draft.steps.length === 0) return planOf(draft);
-    draft.findings.push(...outliving);
-    announceBuild(draft, undefined);
+    draft.findings.push(...outliving, ...announceBuild(draft, undefined));
     return planOf(draft);
   });
 }
@@ -70,7 +69,7 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
     planOnNode(input, node, (draft) => {
       const before = draft.steps.length;
       planNodeTeardown(draft, specOf(input, node), teardown);
-      if (draft.steps.length > before) announceBuild(draft, node);
+      if (draft.steps.length > before) draft.findings.push(...announceBuild(draft, node));
     }),
   );
 }

@@ -21,8 +21,9 @@ export function coverSystemDisks(
     const disk = seen && valueOf(seen.facts.systemDisk)?.devPath.replace('/dev', node);
     return action === 'erase' && (subject === node || subject === disk);
   };
+  // A reboot in such a plan belongs to the upgrade of the new cluster, which is still empty.
   return consents.map((consent) =>
-    consent.action === 'destroy' || isSystemDisk(consent)
+    consent.action === 'destroy' || consent.action === 'reboot' || isSystemDisk(consent)
       ? { ...consent, coveredBy: systemDisksToken(cluster.name) }
       : consent,
   );
