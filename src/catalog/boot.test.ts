@@ -46,7 +46,7 @@ test('a machine that boots from the network at every start keeps that first', ()
   const policy = { primary: 'pxe', persistent: true } as const;
 
   expect(firmwareOrder(policy)).toEqual(['network']);
-  expect(bootAdvice(policy, FACTS).join('\n')).toContain('gives it the version that its disk has');
+  expect(bootAdvice(policy, FACTS).join('\n')).toContain('serves the machine the installed version');
 });
 
 test('Secure Boot is told what a bare kernel meets', () => {

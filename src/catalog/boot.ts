@@ -13,7 +13,7 @@ export interface BootPolicy {
   readonly media?: { readonly talos?: string; readonly schematic?: string };
 }
 
-/** Talos' ISO stops an installed machine that boots it; the schematic may take the argument away. */
+/** This kernel argument makes the Talos ISO halt if Talos is already installed. A schematic can remove the argument. */
 export const HALT_ARGUMENT = 'talos.halt_if_installed';
 
 /** A Talos medium never leads to maintenance mode while the disk has a config. */
@@ -43,7 +43,7 @@ export function mediaOf({ primary, backup }: BootPolicy): readonly BootMedium[] 
   return [primary, backup].filter((medium) => medium !== undefined);
 }
 
-/** Disk first: an empty disk does not boot, so that the media are used exactly as long as nothing is installed. */
+/** The disk comes first. Firmware skips an empty disk, so the other media boot only until Talos is installed. */
 export function firmwareOrder(policy: BootPolicy): readonly string[] {
   const media = mediaOf(policy).map((medium) => FIRMWARE_NAMES[medium]);
   return [...new Set(policy.persistent === true ? media : ['disk', ...media])];
@@ -92,7 +92,7 @@ function orderAdvice(policy: BootPolicy): string {
   if (mediaOf(policy).every((medium) => medium === 'disk')) return 'firmware order: disk first';
   if (mediaOf(policy).every((medium) => medium === 'redfish'))
     return 'firmware order: disk first; the BMC boots virtual media once, and the order stays as it is';
-  return `firmware order: ${firmwareOrder(policy).join(', then ')}: an empty disk does not boot, so the first start goes on to the next; once Talos is installed the disk is taken, and the others remain a way back`;
+  return `firmware order: ${firmwareOrder(policy).join(', then ')}: an empty disk does not boot, so the first start uses the next entry; once Talos is installed the disk boots, and the other entries remain for recovery`;
 }
 
 function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): readonly string[] {
@@ -104,7 +104,7 @@ function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): read
       `${what} has no ${HALT_ARGUMENT}: if it is before the disk in the boot order, every reboot starts Talos ${policy.media?.talos ?? talos} from it, not the installed system`,
     ];
   return [
-    `${what} may stay in behind the disk; before the disk it stops an installed machine at every reboot (${HALT_ARGUMENT}=1) until it is taken out`,
+    `${what} can stay attached if the disk boots first; otherwise it stops an installed machine at every reboot (${HALT_ARGUMENT}=1) until you remove ${what}`,
   ];
 }
 
@@ -113,7 +113,7 @@ function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly 
   if (!media.includes('pxe') && !media.includes('http')) return [];
   const what =
     policy.persistent === true
-      ? 'once Talos is installed, `ichor serve netboot` gives it the version that its disk has'
+      ? 'once Talos is installed, `ichor serve netboot` serves the machine the installed version'
       : 'if the network is before the disk in the boot order, the machine runs the served image instead of the installed one';
   return [
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,

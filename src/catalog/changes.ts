@@ -43,7 +43,7 @@ export type Subject =
   | 'azure';
 
 export interface UpgradingNode {
-  /** Short names. */
+  /** Extension names, without `siderolabs/`. */
   readonly extensions: readonly string[];
   readonly hardware: readonly string[];
   readonly has: (subject: Subject) => boolean;
@@ -102,13 +102,13 @@ const CHANGES: readonly Change[] = [
     about: has('lax-talos-api'),
     severity: 'warning',
     text: 'the Talos API always checks the role and the key usage of clients: an old talosconfig is refused',
-    before: 'Make a new one with `ichor talosconfig`.',
+    before: 'Create a new talosconfig with `ichor talosconfig`.',
   },
   {
     version: '1.12',
     about: has('default-cipher-suites'),
     severity: 'notice',
-    text: 'the API server takes fewer cipher suites, unless its argument tls-cipher-suites names them',
+    text: 'the API server accepts fewer cipher suites, unless its argument tls-cipher-suites names them',
   },
   {
     version: '1.12',
@@ -141,7 +141,7 @@ const CHANGES: readonly Change[] = [
     about: runs(/^(iscsi|multipath)-tools$/),
     severity: 'warning',
     text: 'iscsi-tools and multipath-tools do not work in this release (siderolabs/extensions#1006)',
-    before: 'Take v1.12.6 or later.',
+    before: 'Use v1.12.6 or later.',
   },
   {
     version: '1.13',
@@ -154,7 +154,7 @@ const CHANGES: readonly Change[] = [
     version: '1.13',
     about: runs(/^nonfree-kmod-nvidia-production$/),
     severity: 'warning',
-    text: 'the NVIDIA production driver goes to 595, which has no Maxwell, Pascal and Volta',
+    text: 'the NVIDIA production driver goes to 595, which does not support Maxwell, Pascal or Volta cards',
     before: 'Such cards need nonfree-kmod-nvidia-lts.',
   },
   {
@@ -182,7 +182,7 @@ const CHANGES: readonly Change[] = [
     about: ISCSI,
     severity: 'warning',
     text: 'iscsi-tools refuses the records that other releases have left in /var/lib/iscsi: no iSCSI or Longhorn volume attaches, also after a rollback (siderolabs/extensions#1182)',
-    before: 'Take v1.13.9 or later, which reads both kinds of records.',
+    before: 'Use v1.13.9 or later, which reads both kinds of records.',
   },
   {
     version: '1.13.8',
@@ -225,7 +225,7 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('default-tls-version'),
     severity: 'notice',
-    text: 'etcd and the API server take TLS 1.3 only',
+    text: 'etcd and the API server accept TLS 1.3 only',
     before: 'Check old clients and monitoring.',
   },
   {
@@ -241,7 +241,7 @@ const CHANGES: readonly Change[] = [
     about: has('dhcp-search-domains'),
     severity: 'warning',
     text: 'the search domains of DHCP reach the node and every pod: with a wildcard record in such a domain, outside names resolve to it',
-    before: 'If DHCP gives any, set `network.searchDomains`, which replaces them.',
+    before: 'If DHCP provides search domains, override them with `network.searchDomains`.',
   },
   {
     version: '1.14',
@@ -274,7 +274,7 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('isolated-iscsi'),
     severity: 'warning',
-    text: 'the in-tree iSCSI volume plugin fails with workload isolation, which the file switches on; CSI drivers work',
+    text: 'the in-tree iSCSI volume plugin fails with workload isolation, which the cluster file enables; CSI drivers work',
   },
   {
     version: '1.14',
@@ -309,7 +309,7 @@ const CHANGES: readonly Change[] = [
     about: has('token-webhook-arguments'),
     severity: 'warning',
     text: 'KubeAPIServerConfig refuses the arguments authentication-token-webhook-*',
-    before: 'Remove them before the upgrade, and add a KubeAuthenticationWebhookConfig.',
+    before: 'Remove these arguments before the upgrade, and add a KubeAuthenticationWebhookConfig.',
   },
   {
     version: '1.15',

@@ -35,11 +35,11 @@ export function systemPartitions(talos: string, layout: BootLayout): readonly Sy
   ];
 }
 
-/** EPHEMERAL is never smaller. */
+/** The minimum size of the EPHEMERAL partition. */
 export const EPHEMERAL_MIN_BYTES = 2n * GIB;
 /** The installer refuses a smaller disk. */
 export const INSTALL_DISK_MIN_BYTES = 6n * GIB;
-/** The minimum of the documentation. */
+/** The minimum disk size that the Talos documentation gives. */
 export const INSTALL_DISK_DOCUMENTED_BYTES = 10n * GIB;
 /** The minimum size of a user volume without minSize. Below XFS_MIN_BYTES, XFS is created with an unsupported option. */
 export const VOLUME_DEFAULT_MIN_BYTES = 100n * MIB;

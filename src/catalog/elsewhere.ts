@@ -1,6 +1,6 @@
 /**
- * Terms of other systems that people bring along, and their replacement on Talos: package managers, cloud-init, Proxmox' own network
- * settings. A user who writes one gets an explanation instead of the nearest key.
+ * Explains terms from other systems (package managers, cloud-init, Proxmox network settings) and their Talos equivalents. A user who writes
+ * such a key gets the explanation instead of a spelling suggestion.
  */
 import { findExtension } from './extensions/extensions.ts';
 
@@ -18,13 +18,13 @@ const PACKAGES: ForeignTerm = {
 };
 
 const SHELL: ForeignTerm = {
-  text: 'There is no shell on a Talos node, and nothing runs commands there: what a command would do is machine configuration (`patches:`), an extension with its service, or a privileged pod.',
+  text: 'There is no shell on a Talos node, and nothing runs commands there: instead of a command, use machine configuration (`patches:`), an extension with its service, or a privileged pod.',
   source: ARCHITECTURE,
 };
 
 /** The common claim that Talos ignores cloud-init holds for the metal image, but not for nocloud. */
 const CLOUD_INIT: ForeignTerm = {
-  text: 'Talos is no cloud-init system. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
+  text: 'Talos does not run cloud-init. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
   source: NOCLOUD,
 };
 

@@ -24,7 +24,7 @@ export interface EtcdProblem {
   readonly isCertain: boolean;
 }
 
-/** Undefined for an image whose tag is no version. */
+/** The etcd version that the node runs. Undefined if the tag of a custom image is not a version. */
 export function etcdVersion(talos: string, image?: string): string | undefined {
   if (image !== undefined) return imageVersion(image);
   return RELEASES.findLast(({ minor }) => isAtLeastMinor(talos, minor))?.etcd;
@@ -65,7 +65,7 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
       reservedByTalos(argument, talos) ??
       unknown(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
-    const { why, hint = 'Take it out.', isCertain = true } = problem;
+    const { why, hint = 'Remove the argument.', isCertain = true } = problem;
     return { argument, text: `the argument \`${argument}\`: ${why}`, hint, isCertain };
   });
   return [...(image === undefined || etcd === undefined ? [] : imageProblems(etcd, talos)), ...ofArguments];
@@ -92,7 +92,7 @@ const WITHOUT_SUCCESSOR =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval|enable-lease-checkpoint(-persist)?|stop-grpc-service-on-defrag|txn-mode-write-with-shared-buffer)$/;
 
 function dropped(argument: string, etcd: string | undefined): Reason | undefined {
-  if (argument.startsWith('-')) return { why: 'Talos adds the dashes', hint: 'Write the name without them.' };
+  if (argument.startsWith('-')) return { why: 'Talos adds the dashes', hint: 'Write the name without leading dashes.' };
   if (etcd === undefined) return undefined;
   if (GONE_IN_3_6.test(argument) && isAtLeastMinor(etcd, '3.6')) return { why: 'etcd 3.6 and later do not know it' };
   if (!GONE_IN_3_7.test(argument) || !isAtLeastMinor(etcd, '3.7')) return undefined;

@@ -4,7 +4,10 @@
  */
 import { GIB } from './disks.ts';
 
-/** Per cent of the file system. With less than 15 % free (`imagefs.available`) the node has DiskPressure. The kubelet checks every ten seconds. */
+/**
+ * The disk usage, in percent, at which the kubelet reports DiskPressure (`imagefs.available` below 15 %). The kubelet checks every ten
+ * seconds.
+ */
 export const EVICTION_LINE_PERCENT = 85n;
 
 /**

@@ -49,7 +49,10 @@ export interface ComponentFlags {
   readonly apiVersions?: readonly string[];
 }
 
-/** Arguments that the component does not know any more at that version, and would not start with: `the argument cloud-config`. */
+/**
+ * Describes the component's settings that Kubernetes `to` has removed and that would keep it from starting, such as `the argument
+ * cloud-config`.
+ */
 export function removedFrom(
   { component, flags, gates, admissionPlugins, apiVersions = [] }: ComponentFlags,
   to: string,

@@ -1,7 +1,4 @@
-/**
- * Finds the known word that a person probably meant. Owns the distance and the limit beyond which no guess is offered;
- * a guess is only ever shown, never acted on.
- */
+/** Suggests the known word that the user probably meant, by edit distance. Suggestions are only displayed, never acted on. */
 
 /**
  * The candidate closest to `word`, or undefined when none is close enough to be useful. Case and the separators `-`, `_`, ` ` do not count.
@@ -35,7 +32,10 @@ function fold(word: string): string {
   return word.toLowerCase().replaceAll(/[-_ ]/g, '');
 }
 
-/** Undefined when too far. A word that begins or ends the candidate (`iscsi` in `iscsi-tools`) counts as near, after all real misspellings. */
+/**
+ * Scores a candidate (lower is closer), or returns undefined if it is too different. A prefix or suffix match (`iscsi` in `iscsi-tools`) ranks
+ * after all misspellings.
+ */
 function distanceTo(wanted: string, candidate: string): number | undefined {
   const distance = editDistance(wanted, candidate);
   const longer = Math.max(wanted.length, candidate.length);

@@ -29,21 +29,21 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'The switch port is still in its learning phase (STP) when the firmware asks',
-        cure: 'Make it an edge port (portfast), or let the firmware try again.',
+        cure: 'Make the switch port an edge port (portfast), or let the firmware try again.',
       },
       {
-        why: 'Nobody gives out addresses: a boot server beside the DHCP server gives none',
+        why: 'No DHCP server is running, and the boot server does not assign addresses',
         cure: 'Switch on the router’s DHCP server.',
       },
       {
         why: 'The cable is in another card than the one that boots',
-        cure: 'Compare the MAC on the screen with the file.',
+        cure: 'Compare the MAC on the screen with the cluster file.',
       },
     ],
   },
   {
     id: 'PXE-2',
-    title: 'It has an address, and nothing to boot',
+    title: 'The machine gets an address, but no boot file',
     texts: [
       'PXE-E53',
       'PXE-E55',
@@ -51,27 +51,30 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       'ProxyDHCP service did not reply to request on port 4011',
     ],
     causes: [
-      { why: 'UDP port 4011 of the boot server is closed', cure: 'Open it in the firewall.' },
+      { why: 'UDP port 4011 of the boot server is closed', cure: 'Open the port in the firewall.' },
       {
-        why: 'The router calls itself a PXE server (option 60 "PXEClient") and is none',
-        cure: 'Take option 60 out of its DHCP settings.',
+        why: 'The router calls itself a PXE server (option 60 "PXEClient") but is not one',
+        cure: 'Remove option 60 from the router’s DHCP settings.',
       },
       {
         why: 'The router names a boot file for another kind of firmware only (options 66 and 67)',
-        cure: 'Take both options out, and leave it to the boot server.',
+        cure: 'Remove options 66 and 67, so that the boot server chooses the boot file.',
       },
     ],
   },
   {
     id: 'PXE-3',
-    title: 'UEFI does not take the offer of a server beside the router',
+    title: 'UEFI ignores the boot server’s ProxyDHCP offer',
     texts: ['Start PXE over IPv4', 'PXE-E16'],
     causes: [
       {
         why: 'Old or vendor-modified firmware ignores the second DHCP offer',
         cure: 'Update the firmware. Else let the router name server and file (`ichor export netboot` writes its settings), use HTTP boot, or a stick.',
       },
-      { why: 'The answer comes after the firmware has decided', cure: 'Look for a relay or a slow link between them.' },
+      {
+        why: 'The answer comes after the firmware has decided',
+        cure: 'Look for a relay or a slow link between the machine and the boot server.',
+      },
     ],
   },
   {
@@ -85,11 +88,11 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'The boot server is behind NAT, as in a container’s own network: answers come from another address',
-        cure: 'Run it in the host’s network.',
+        cure: 'Run the boot server in the host’s network.',
       },
       {
         why: 'DHCP names another server (next-server) than the one that has the file',
-        cure: 'Correct it on the router.',
+        cure: 'Correct next-server on the router.',
       },
     ],
   },
@@ -115,7 +118,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'A DHCP server names the same file for every machine',
-        cure: 'Let it choose by option 93, or take the file out there.',
+        cure: 'Let the DHCP server choose the boot file by option 93, or remove its boot file setting.',
       },
       { why: 'Secure Boot refuses the file without saying so', cure: 'See PXE-11.' },
     ],
@@ -140,7 +143,10 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         why: 'This iPXE was built without HTTPS, as those for BIOS are, and the Image Factory answers nothing else',
         cure: 'Fetch from a server in your network: `ichor serve netboot` has the images itself.',
       },
-      { why: 'The clock of the machine is wrong, so that no certificate is valid', cure: 'Set it in the firmware.' },
+      {
+        why: 'The clock of the machine is wrong, so that no certificate is valid',
+        cure: 'Set the clock in the firmware.',
+      },
     ],
   },
   {
@@ -150,7 +156,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'This iPXE brings drivers of its own, and none that works with the card',
-        cure: 'Use the one that borrows the firmware’s driver: snponly.efi, undionly.kpxe.',
+        cure: 'Use an iPXE build that relies on the firmware’s driver: snponly.efi, undionly.kpxe.',
       },
       { why: 'The link is slow to come up (2.5 Gbit/s, STP)', cure: 'Make the port of the switch an edge port.' },
       { why: 'An old iPXE in the card does not know a command', cure: 'Update the card, or boot by another one.' },
@@ -161,9 +167,9 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     title: 'iPXE cannot fetch its script, the kernel or the initramfs',
     texts: ['ipxe.org/2d0c61', 'Could not boot', 'Exec format error', 'ipxe.org/2e008'],
     causes: [
-      { why: 'The HTTP port of the boot server is closed', cure: 'Open it in the firewall.' },
+      { why: 'The HTTP port of the boot server is closed', cure: 'Open the port in the firewall.' },
       {
-        why: 'With matchbox: no group is for this machine, or the file of the group is no valid JSON and was skipped',
+        why: 'With matchbox: no group is for this machine, or the file of the group is not valid JSON and was skipped',
         cure: '`ichor serve netboot --matchbox DIR` names such groups when it starts.',
       },
       {
@@ -184,7 +190,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'The keys of the Image Factory are not in the firmware',
-        cure: 'Put it into setup mode and boot the Secure Boot ISO once, which enrols them.',
+        cure: 'Put the firmware into setup mode and boot the Secure Boot ISO once, which enrols the keys.',
       },
     ],
   },
@@ -199,7 +205,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'The disk does not boot, so that the firmware goes on to the network',
-        cure: 'Look at the disk’s entry there.',
+        cure: 'Check the disk’s boot entry in the firmware.',
       },
     ],
   },
@@ -209,11 +215,11 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: [],
     causes: [
       {
-        why: 'Its MAC is mistyped in the file, or it boots by another card',
+        why: 'The MAC is mistyped in the cluster file, or the machine boots from another card',
         cure: 'Compare with what the boot server lists.',
       },
       {
-        why: 'With matchbox: the group without a selector has caught it',
+        why: 'With matchbox: the group without a selector matched the machine',
         cure: 'Give that group no image that installs.',
       },
     ],
@@ -223,7 +229,10 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     title: 'The kernel starts and finds no root file system',
     texts: ['unknown-block(0,0)', 'Unable to mount root fs', 'Initramfs unpacking failed', 'invalid magic'],
     causes: [
-      { why: 'A script of your own lacks `initrd=initramfs.xz` on the kernel line', cure: 'Add it; UEFI needs it.' },
+      {
+        why: 'A script of your own lacks `initrd=initramfs.xz` on the kernel line',
+        cure: 'Add the argument, which UEFI requires.',
+      },
       { why: 'The machine has less than 2 GiB of memory', cure: 'Add memory.' },
       { why: 'The initramfs is cut off, or of another version than the kernel', cure: 'Fetch both again.' },
     ],
@@ -237,7 +246,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         why: 'The URL in `talos.config` names another port or address than the server has',
         cure: 'Correct the kernel line.',
       },
-      { why: 'A firewall is between them', cure: 'Open the port: 8443 for `ichor serve netboot --arm`.' },
+      { why: 'A firewall blocks the config server', cure: 'Open the port: 8443 for `ichor serve netboot --arm`.' },
     ],
   },
   {
@@ -245,7 +254,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     title: 'Talos stops because it is installed already',
     texts: ['halt_if_installed', 'already installed to disk but booted from another media'],
     causes: [
-      { why: 'A stick or an ISO is before the disk', cure: 'Take it out, or put the disk first.' },
+      { why: 'A stick or an ISO is before the disk', cure: 'Remove the stick or ISO, or put the disk first.' },
       {
         why: 'A disk holds an older installation that should be replaced',
         cure: 'Type `reinstall NAME` into the terminal of `ichor serve netboot`, or wipe the disk.',
@@ -261,7 +270,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         why: 'New UEFI firmware has no network without a source of random numbers',
         cure: 'Add a VirtIO RNG device to the virtual machine.',
       },
-      { why: 'Its network card is not in the boot order', cure: 'Add it there.' },
+      { why: 'Its network card is not in the boot order', cure: 'Add the card to the boot order.' },
     ],
   },
   {
@@ -271,7 +280,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'A command line written by hand, or a schematic, lacks `pti=on` or `slab_nomerge`',
-        cure: 'Take the line of the Image Factory, and add your own arguments behind it.',
+        cure: 'Use the Image Factory’s command line, and append your own arguments.',
       },
     ],
   },
@@ -295,7 +304,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'The machine is not in the cluster file, and has waited its ten minutes',
-        cure: '`ichor add` lists it, and writes it into the file.',
+        cure: '`ichor add` lists the machine, and adds it to the cluster file.',
       },
       {
         why: 'The boot server considers the node installed, but its disk was wiped or replaced',

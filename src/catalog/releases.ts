@@ -9,7 +9,7 @@ export interface TalosRelease {
   readonly patch: string;
   /** The newest published version on `RELEASES_READ_ON`, if it is not `patch`. */
   readonly latest?: string;
-  /** `src/gen/talos` has its documents, and the conformance tests compare Ichor with its machinery. */
+  /** Set if `src/gen/talos` has document tables for this release. The conformance tests then compare Ichor with the release's Go library. */
   readonly hasTables?: true;
   /** The release whose extensions were read, if it is older than `patch`. */
   readonly extensionsReadAt?: string;

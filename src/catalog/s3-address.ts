@@ -13,7 +13,7 @@ export interface S3Store {
   readonly region: string;
 }
 
-/** The store that Ichor and the job in the cluster both use. `backup.s3` of the file wins over AWS' environment variables. */
+/** Resolves the S3 store for both Ichor and the in-cluster job. `backup.s3` in the cluster file overrides the AWS environment variables. */
 export function resolveS3Store(
   inFile: { readonly endpoint?: string | undefined; readonly region?: string | undefined } | undefined,
   env: Readonly<Record<string, string | undefined>>,
@@ -21,6 +21,8 @@ export function resolveS3Store(
   const firstSet = (...names: string[]): string | undefined => names.map((name) => env[name]).find(Boolean);
   const endpoint = inFile?.endpoint ?? firstSet('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL');
   if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
-    throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is no address', { hint: 'Write https://HOST[:PORT].' });
+    throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is not a valid URL', {
+      hint: 'Write https://HOST[:PORT].',
+    });
   return { endpoint, region: inFile?.region ?? firstSet('AWS_REGION', 'AWS_DEFAULT_REGION') ?? 'us-east-1' };
 }

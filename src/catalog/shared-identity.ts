@@ -44,7 +44,7 @@ const UUIDS: ReadonlySet<string> = new Set([
   '0123456789abcdef0123456789abcdef',
 ]);
 
-/** Makers of docks and USB network adapters, by the IEEE's list: the address moves with the adapter. */
+/** MAC prefixes of dock and USB adapter vendors, from the IEEE registry. Such a MAC moves with the adapter. */
 const ADAPTER_MAKERS: Readonly<Record<string, string>> = {
   '00:05:1b': 'Magic Control Technology',
   '00:0e:c6': 'ASIX',
@@ -92,7 +92,7 @@ export function whyMacIsShared(mac: string): string | undefined {
     : whyMacMoves(address);
 }
 
-/** Only one adapter has such an address, but it may be plugged into another machine. */
+/** Explains that the MAC belongs to a dock or USB adapter, which may move to another machine. Undefined for other MACs. */
 export function whyMacMoves(mac: string): string | undefined {
   const maker = ADAPTER_MAKERS[mac.toLowerCase().replaceAll('-', ':').slice(0, 8)];
   return maker === undefined ? undefined : `it belongs to a dock or USB adapter (${maker}) and moves with it`;

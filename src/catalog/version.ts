@@ -13,10 +13,12 @@ export interface Version {
 export function parseVersion(text: string): Version {
   const version = tryParseVersion(text);
   if (version !== undefined) return version;
-  throw new IchorError('invalid-input', `${JSON.stringify(text)} is no version`, { hint: 'Write it as v1.13.9.' });
+  throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a version`, {
+    hint: 'Write a version such as v1.13.9.',
+  });
 }
 
-/** The config reader compares the same few versions for every value. */
+/** Cache of parsed versions, because the config reader compares the same few versions for every value. */
 const parsed = new Map<string, Version | undefined>();
 const MOST_PARSED = 256;
 

@@ -37,7 +37,7 @@ test('versions are ordered as semantic versioning orders them', () => {
     'v2.0.0',
   ];
   expect(ordered.toReversed().toSorted(compareVersions)).toEqual(ordered);
-  expect(() => parseVersion('latest')).toThrow(/"latest" is no version/);
+  expect(() => parseVersion('latest')).toThrow(/"latest" is not a version/);
   expect(minorOf('v1.13.9')).toBe('1.13');
   expect(isAtLeastMinor('v1.14.0-rc.1', '1.14')).toBe(true);
 });
@@ -85,7 +85,7 @@ test('an upgrade goes through every minor at its newest patch', () => {
   expect(upgradePath('v1.10.2', 'v1.13.9')).toEqual(['v1.11.6', 'v1.12.11', 'v1.13.9']);
   expect(upgradePath('v1.13.9', 'v1.13.9')).toEqual([]);
   expect(lintUpgrade('v1.10.2', 'v1.13.9')).toMatchObject([
-    { rule: 'talos-upgrade-skips-minor', hint: 'Go by v1.11.6, then v1.12.11, then v1.13.9.' },
+    { rule: 'talos-upgrade-skips-minor', hint: 'Upgrade to v1.11.6, then v1.12.11, then v1.13.9.' },
   ]);
   expect(lintUpgrade('v1.13.9', 'v1.12.11').map(({ rule }) => rule)).toContain('talos-downgrade');
 });

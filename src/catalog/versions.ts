@@ -38,8 +38,8 @@ export function tablesOf(talos: string): typeof NEWEST {
 }
 
 /**
- * True for a minor or patch release that came after Ichor's tables. The node is then the authority: unknown settings are carried through, and what
- * the tables object to is only a warning.
+ * True if the Talos version is newer than Ichor's tables. Validation is then left to the node: unknown settings pass through, and validation
+ * errors become warnings.
  */
 export function isBeyondTables(talos: string): boolean {
   if (tryParseVersion(talos) === undefined || !isAtLeastMinor(talos, OLDEST.minor)) return false;
@@ -105,7 +105,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
       severity: range.isKnown && !isNewerThanCatalogue(talos) ? 'error' : 'warning',
       rule: 'kubernetes-outside-range',
       message: `Talos ${tagOf(talos)} runs Kubernetes ${range.oldest} to ${range.newest}, not ${tagOf(kubernetes)}`,
-      ...(range.default === undefined ? {} : { hint: `Its default is v${range.default}.` }),
+      ...(range.default === undefined ? {} : { hint: `This Talos version defaults to Kubernetes v${range.default}.` }),
       source: 'https://docs.siderolabs.com/talos/latest/getting-started/support-matrix',
     },
   ];
@@ -199,8 +199,8 @@ export function versionAdvice(
 }
 
 /**
- * The minors to pass through from one version to another, the target last; each is reached at its newest patch. Talos tests
- * upgrades between adjacent minors only. A step back is one hop: whether it is wise is another question (`lintUpgrade`).
+ * The versions to upgrade through, ending with the target. Talos tests only upgrades between adjacent minors, so each minor in between is
+ * visited at its catalogue patch release. A downgrade is a single hop, which `lintUpgrade` checks.
  */
 export function upgradePath(from: string, to: string): readonly string[] {
   const start = parseVersion(from);
@@ -224,8 +224,8 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
   if (distance > 1) {
     findings.push({
       ...byRule('talos-upgrade-skips-minor'),
-      message: `from Talos ${tagOf(from)} to ${tagOf(to)} skips ${distance - 1 === 1 ? 'a minor' : `${distance - 1} minors`}`,
-      hint: `Go by ${upgradePath(from, to).join(', then ')}.`,
+      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} skips ${distance - 1 === 1 ? 'a minor' : `${distance - 1} minors`}`,
+      hint: `Upgrade to ${upgradePath(from, to).join(', then ')}.`,
       source,
     });
   }
@@ -233,7 +233,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
     findings.push({
       severity: distance < -1 ? 'error' : 'warning',
       rule: 'talos-downgrade',
-      message: `from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to another minor: the older Talos must understand the stored configuration, and etcd goes back by one minor at most`,
+      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to another minor: the older Talos must understand the stored configuration, and etcd goes back by one minor at most`,
       source,
     });
   }

@@ -19,7 +19,7 @@ export interface AuthorityOptions {
   readonly now: Date;
   readonly random: Random;
   readonly lifetimeMs?: number;
-  /** PEM of a key to keep (a renewed authority is trusted wherever the old one with the same key is); absent = a new key. */
+  /** An existing key in PEM, so that a renewed CA stays trusted. If absent, a new key is generated. */
   readonly key?: string;
 }
 

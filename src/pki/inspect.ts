@@ -71,7 +71,7 @@ export function keyMatchesCertificate(keyPem: string, given: string | X509Certif
   return certificate.checkPrivateKey(readPrivateKey(keyPem));
 }
 
-/** Whether the signature is the authority's; says nothing about times. */
+/** True if the CA signed the certificate. The validity period is not checked. */
 export function isIssuedBy(certificatePem: string, authorityPem: string): boolean {
   const authority = readCertificate(authorityPem);
   return readCertificate(certificatePem).verify(authority.publicKey);

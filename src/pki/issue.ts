@@ -128,7 +128,7 @@ async function issue(authority: PemPair, leaf: Leaf): Promise<PemPair> {
   return { crt: await signLeaf(authority, publicKey, leaf), key };
 }
 
-/** Leaf keys are of the authority's own kind (siderolabs/crypto x509.NewKeyPair). */
+/** Generates a leaf key with the same algorithm as the CA's key (siderolabs/crypto x509.NewKeyPair). */
 async function newKeyLike(authority: PemPair): Promise<{ readonly key: string; readonly publicKey: Uint8Array }> {
   const key = await generateKey(algorithmOf((await readSigner(authority)).key));
   return { key, publicKey: publicKeyDer(readPrivateKey(key)) };
@@ -148,7 +148,7 @@ interface Signer extends Issuer {
   readonly key: KeyObject;
 }
 
-/** Reading an authority costs more than signing with it, and the same one signs for all machines of a cluster. */
+/** Cache of parsed CAs. Parsing costs more than signing, and one CA signs for all machines of a cluster. */
 const signers = new WeakMap<PemPair, Signer>();
 
 async function readSigner(authority: PemPair): Promise<Signer> {

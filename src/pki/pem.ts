@@ -27,12 +27,12 @@ export function parsePem(text: string): readonly PemBlock[] {
   return blocks;
 }
 
-/** The first block whose label ends as wanted (`CERTIFICATE`, `PRIVATE KEY`). */
+/** The first block whose label ends with `labelEnd`, such as `CERTIFICATE` or `PRIVATE KEY`. */
 export function firstPemBlock(text: string, labelEnd: string): PemBlock {
   const block = parsePem(text).find((candidate) => candidate.label.endsWith(labelEnd));
   if (block === undefined) {
     throw new IchorError('invalid-input', `the text holds no PEM block "${labelEnd}"`, {
-      hint: `It must have a line "-----BEGIN … ${labelEnd}-----" and its end line.`,
+      hint: `The PEM text must have a line "-----BEGIN … ${labelEnd}-----" and its end line.`,
     });
   }
   return block;

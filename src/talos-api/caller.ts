@@ -63,7 +63,7 @@ export class Caller {
 
   constructor(options: CallerOptions) {
     this.#options = options;
-    // One value, never `nodes`: COSI and the newer services refuse fan-out.
+    // Use the `node` header, never `nodes`, because COSI and the newer services reject fan-out.
     this.#headers = options.routeTo === undefined ? {} : { node: options.routeTo };
   }
 
@@ -255,8 +255,8 @@ async function* only<T>(message: T): AsyncGenerator<T> {
 }
 
 /**
- * The promise, or the signal's reason as soon as it is aborted: a transport may take its time to notice. `promise` is never left
- * unhandled.
+ * Waits for the promise, but rejects as soon as the signal aborts, because a transport may be slow to notice. A later rejection of `promise`
+ * is still handled.
  */
 function raceWithSignal<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {

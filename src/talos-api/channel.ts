@@ -3,7 +3,7 @@
  */
 import type { Transport } from '@connectrpc/connect';
 
-/** The mode in which a node answers: with a certificate of the cluster's CA, or with a self-made one because it has no config. */
+/** `secure` if the node presents a certificate from the cluster's CA; `maintenance` if it has no config and presents a self-signed one. */
 export type NodeMode = 'maintenance' | 'secure';
 
 export interface NodeChannel {

@@ -40,7 +40,7 @@ export interface ConnectionIdentity {
 /** The maintenance service's certificate has this subject on every version. */
 const MAINTENANCE_NAME = 'maintenance-service.talos.dev';
 
-/** The window of Talos' gRPC-Go clients; a snapshot comes in messages of 1 KiB. */
+/** The HTTP/2 flow-control window that Talos' own gRPC clients use. Snapshots arrive in messages of 1 KiB. */
 const STREAM_WINDOW_BYTES = 65_535 * 32;
 const CONNECTION_WINDOW_BYTES = 65_535 * 16;
 
@@ -52,7 +52,7 @@ export class NodeConnection {
   #session: Promise<ClientHttp2Session> | undefined;
   /** The current socket and any draining ones (GOAWAY), each with its HTTP/2 session once established. */
   readonly #sockets = new Map<TLSSocket, ClientHttp2Session | undefined>();
-  /** Computed when it is first needed: for a hundred nodes it takes a tenth of a second. */
+  /** Computes the peer's fingerprint lazily, which saves a tenth of a second per hundred nodes. */
   #fingerprint: (() => string) | undefined;
   #mode: NodeMode | undefined;
   #closed = false;
@@ -86,7 +86,7 @@ export class NodeConnection {
     return this.#session !== undefined;
   }
 
-  /** connect-node reports reads for its ping logic, which is not used: nodes count pings. */
+  /** No-op. connect-node calls this to schedule HTTP/2 pings, which Ichor avoids because nodes limit them. */
   notifyResponseByteRead(): void {}
 
   drop(): void {
@@ -176,19 +176,19 @@ function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly s
   const socket = connectTls({
     ...place,
     secureContext: identity.context(),
-    // `verified` checks the certificate before anything is sent, and can tell a rejection from other errors.
+    // `verifyPeer` checks the certificate instead, before anything is sent, and can distinguish a rejection from other errors.
     rejectUnauthorized: false,
     // Verify the host from the spec, which may differ from the dialled address.
     ...(isIP(host) === 0 ? { servername: host } : {}),
     checkServerIdentity: (_dialled, certificate) => checkServerIdentity(host, certificate),
-    // Not required by a configured node, but by the maintenance server of ≤1.12.
+    // The maintenance server of Talos ≤1.12 requires ALPN. Configured nodes do not.
     ALPNProtocols: ['h2'],
   });
   socket.setNoDelay(true);
   return socket;
 }
 
-/** A missing world file means that the simulation has ended: its machines do not exist any more. */
+/** Resolves the socket address. If the lookup fails, as when a simulation has ended and its world file is gone, the node counts as unreachable. */
 function whereToDial({ host, port, node }: PeerCheck, dialer: Dialer): SocketAddress | undefined {
   try {
     return dialer.dial(host, port);
@@ -258,7 +258,7 @@ function checkIdentity({ socket, peer, mode, fingerprint, subject }: Handshake):
     if (identity.fingerprint === undefined || identity.fingerprint === fingerprint()) return 'maintenance';
     throw new TalosApiError(
       'fingerprint-mismatch',
-      `${node} shows the key ${fingerprint()}, wanted is ${identity.fingerprint}`,
+      `${node} shows the key ${fingerprint()}, but the expected key is ${identity.fingerprint}`,
     );
   }
   if (socket.authorized) return 'secure';

@@ -1,12 +1,10 @@
-/**
- * How long each kind of call may take, in milliseconds of the clock that the connector was given. A call's own `timeoutMs` wins.
- */
+/** The default timeout of each kind of call, in milliseconds on the connector's clock. A call's `timeoutMs` overrides it. */
 export const DEADLINES_MS = {
   read: 10_000,
   /** Short, because etcd calls hang until etcd is bootstrapped. */
   etcd: 5_000,
   change: 30_000,
-  /** Validation, and on ≤1.13 the check of what would need a reboot. */
+  /** Allows time for the node to validate the config and, on Talos ≤1.13, to check whether a reboot is needed. */
   apply: 60_000,
   /** The node waits 5 s for its time to be in sync before it answers. */
   bootstrap: 20_000,

@@ -28,7 +28,7 @@ export const TALOS_ERROR_CODES = {
   },
   'certificate-refused': {
     ichor: 'permission-denied',
-    hint: "The client certificate is not of this cluster's Talos CA, or allows more than client authentication. Make a new talosconfig from the secrets bundle.",
+    hint: "The client certificate was not issued by this cluster's Talos CA, or allows more than client authentication. Make a new talosconfig from the secrets bundle.",
   },
   /** Either side's certificate is outside its validity period. For a fresh certificate, this means clock skew. */
   'certificate-expired': {
@@ -41,7 +41,7 @@ export const TALOS_ERROR_CODES = {
   },
   'wrong-name': {
     ichor: 'identity-mismatch',
-    hint: 'The node is of this cluster, but its certificate is not for this address: add it to certSANs or use another address.',
+    hint: 'The node belongs to this cluster, but its certificate does not cover this address: add the address to certSANs or use another address.',
   },
   'fingerprint-mismatch': {
     ichor: 'identity-mismatch',
@@ -58,9 +58,9 @@ export const TALOS_ERROR_CODES = {
   'not-found': { ichor: 'not-found', hint: 'The requested item does not exist on the node.' },
   unimplemented: {
     ichor: 'unsupported',
-    hint: 'This Talos version, role or state of the node does not know this call.',
+    hint: 'The node does not support this call in its Talos version, role or state.',
   },
-  'precondition-failed': { ichor: 'failed', hint: "The node's present state does not allow it." },
+  'precondition-failed': { ichor: 'failed', hint: "The node's current state does not allow this call." },
   failed: { ichor: 'failed', hint: "Look at the node's log (`ichor logs`)." },
 } as const satisfies Record<string, TalosErrorMeaning>;
 
@@ -81,7 +81,7 @@ export class TalosApiError extends IchorError {
   }
 }
 
-/** A gRPC status other than OK. A ConnectError would make Headers, which is slow. */
+/** A gRPC status other than OK. Used instead of ConnectError, whose constructor creates a slow Headers object. */
 export class StatusError extends Error {
   override readonly name = 'StatusError';
   readonly code: Code;
@@ -100,9 +100,9 @@ export function isTalosError(reason: unknown, ...codes: readonly TalosErrorCode[
 }
 
 export interface CallContext {
-  /** `cp-1 (10.0.4.101:50000)` */
+  /** The node's label in messages, such as `cp-1 (10.0.4.101:50000)`. */
   readonly node: string;
-  /** `ApplyConfiguration` */
+  /** The call's name in messages, such as `ApplyConfiguration`. */
   readonly call: string;
   /** The call's signal. It distinguishes cancellation and timeouts from a broken connection. */
   readonly signal?: AbortSignal;
@@ -272,7 +272,7 @@ function fromUnknown(text: string): TalosErrorCode {
 
 const UNKNOWN_KEYS = 'unknown keys found during decoding:';
 
-/** A refused apply quotes parts of the config: keys may be shown, values may be secrets. */
+/** Removes config values from a server message. A rejected apply quotes the config, whose values may be secrets. */
 export function redactServerMessage(text: string): string {
   const diff = text.search(/\n(diff:|Config diff:)/);
   const shown = diff < 0 ? text : `${text.slice(0, diff)} (the differences are left out: they may hold secrets)`;

@@ -241,7 +241,7 @@ class Answer {
     wake?.();
   }
 
-  /** Undefined for OK. */
+  /** The error for the call's final status, or undefined if the status is OK. */
   #verdict(): StatusError | undefined {
     const status = Number(this.#head?.[constants.HTTP2_HEADER_STATUS] ?? 200);
     if (status !== 200) return new StatusError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);

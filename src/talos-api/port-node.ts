@@ -6,7 +6,7 @@ export type ApplyMode = 'auto' | 'no-reboot' | 'staged' | 'try' | 'reboot';
 export interface ApplyRequest {
   /** The whole machine config, all documents. */
   readonly config: string;
-  /** `auto` is right in maintenance for 1.11–1.14. `reboot` is refused by a configured 1.14 node. */
+  /** Use `auto` in maintenance mode on Talos 1.11–1.14. A configured 1.14 node rejects `reboot`. */
   readonly mode: ApplyMode;
   readonly dryRun?: boolean;
   /** The time until the node rolls back in `try` mode. Default: one minute. */

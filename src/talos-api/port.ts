@@ -37,7 +37,7 @@ export interface SecureOptions {
 
 /** Opens sessions. Nothing is dialled before the first call. */
 export interface TalosConnector {
-  /** The API of a node without a config: its certificate cannot be verified, no client certificate is shown. */
+  /** Opens a session to a node in maintenance mode. The node's certificate cannot be verified, and no client certificate is sent. */
   maintenance(target: TalosTarget, options?: MaintenanceOptions): TalosNodeSession;
   secure(target: TalosTarget, credentials: TalosCredentials, options?: SecureOptions): TalosNodeSession;
   /**
@@ -61,8 +61,9 @@ export interface CallOptions {
 }
 
 /**
- * The calls to one node. A session keeps one connection, drops it when it is found dead, and dials again at the next call.
- * Streams: breaking out of the loop ends the call. A node that goes down ends Events without an error, watches as `unreachable`. An answer of several nodes never occurs: `nodes` metadata is not used.
+ * The calls to one node (`nodes` fan-out is never used). A session keeps one connection, and reconnects at the next call if that connection
+ * dies. Breaking out of a stream's loop cancels the call. If the node goes down, Events ends without an error, and watches fail as
+ * `unreachable`.
  */
 export interface TalosNodeSession extends NodeCalls, ServiceCalls, EtcdCalls, ImageCalls, DiskCalls, ResourceCalls {
   readonly target: TalosTarget;
@@ -110,9 +111,9 @@ export interface ServiceCalls {
   serviceList(options?: CallOptions): Promise<readonly ServiceInfo[]>;
   /** Only `kubelet` and `ext-*` can be started. Starting any service that is already running succeeds and does nothing. */
   serviceStart(id: string, options?: CallOptions): Promise<void>;
-  /** Only `ext-*`. */
+  /** Only extension services (`ext-*`) can be stopped. */
   serviceStop(id: string, options?: CallOptions): Promise<void>;
-  /** Only `kubelet` and `ext-*`. */
+  /** Only `kubelet` and extension services (`ext-*`) can be restarted. */
   serviceRestart(id: string, options?: CallOptions): Promise<void>;
   /** The system log ids that `logs` accepts: services that have run, `machined`, `kernel` and `controller-runtime`. */
   logIds(options?: CallOptions): Promise<readonly string[]>;
@@ -122,7 +123,7 @@ export interface ServiceCalls {
   logs(request: LogsRequest, options?: CallOptions): AsyncIterable<string>;
 }
 
-/** Before etcd was bootstrapped every one of these hangs on a control plane node: `deadline` then means "no etcd". */
+/** These calls hang until etcd is bootstrapped, so a `deadline` error can mean that etcd is not running yet. */
 export interface EtcdCalls {
   /** `local` asks this node's member only; else any member answers. */
   etcdMemberList(request?: { readonly local?: boolean }, options?: CallOptions): Promise<readonly EtcdMember[]>;
@@ -222,7 +223,7 @@ export interface LegacyDisk {
 }
 
 export interface DiskCalls {
-  /** storage.StorageService/Disks: answers in maintenance on every version. The COSI `Disks` say more. */
+  /** Lists disks through StorageService, which works in maintenance mode on every version. The COSI `Disks` resources have more detail. */
   disks(options?: CallOptions): Promise<readonly LegacyDisk[]>;
   blockDeviceWipe(request: WipeRequest, options?: CallOptions): Promise<void>;
 }

@@ -69,7 +69,7 @@ function documentsOf(text: string, what: string): readonly YamlNode[] {
   }
 }
 
-/** Reads specs. Callers with the same text share the result: nobody may change it. */
+/** Parses a resource spec. Equal texts share one result, so callers must not modify it. */
 export type SpecReader = (text: string, what: string) => unknown;
 
 const SPECS_KEPT = 4_096;

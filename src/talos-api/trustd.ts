@@ -11,7 +11,8 @@ import { describeTarget } from './session.ts';
 export function createTrustdSession(clock: Clock, target: TalosTarget, channel: NodeChannel): TrustdSession {
   const caller = new Caller({ clock, channel, node: describeTarget(target) });
   return {
-    // trustd checks the token before the request, and refuses an empty request: no certificate is issued.
+    // Sends an empty signing request, so no certificate is issued. trustd checks the token first, so `invalid-argument` means that the token
+    // was accepted.
     async acceptsToken(token, options) {
       try {
         await caller.unary({

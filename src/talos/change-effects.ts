@@ -129,18 +129,18 @@ const RESET: ChangeEffect = { kind: 'reset' };
 const VOLUMES: ChangeEffect = { kind: 'volumes' };
 const KEYS = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
 const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were made with');
-const NAME = never('Kubernetes knows the node by its name, and would get a second one');
+const NAME = never('Kubernetes knows the node by its name, so a new name would register a second Node');
 const IDENTITY = never('it identifies this cluster');
 
 const API_SERVER = restart('kube-apiserver');
 const MANAGER = restart('kube-controller-manager');
-/** The API server's pod carries the version of the scheduler's config (k8s/render_config_static_pods.go). */
+/** A scheduler change also restarts the API server, whose pod records the version of the scheduler's config (k8s/render_config_static_pods.go). */
 const SCHEDULER = restart('kube-apiserver', 'kube-scheduler');
 const KUBELET = restart('kubelet');
 const COMPONENTS = restart('kube-apiserver', 'kube-controller-manager', 'kube-scheduler');
 /** The components that reach the API through the endpoint or KubePrism. */
 const CLIENTS = restart('kubelet', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler');
-/** Pods go on while containerd restarts. 1.14 has a controller that does it (cri/service.go). */
+/** containerd changes need a reboot before Talos 1.14. From 1.14 on, a controller restarts containerd while pods keep running (cri/service.go). */
 const CONTAINERD: ByMinor = { before: REBOOT, since: '1.14', after: restart('cri') };
 
 const LEGACY: readonly Rule[] = [
@@ -293,7 +293,7 @@ const DOCUMENTS: readonly Rule[] = [
     'LVMLogicalVolumeConfig',
     'RAIDArrayConfig',
   ]),
-  // Services that run keep the environment that they were started with.
+  // These need a reboot, because running services keep their original environment.
   ...rulesFor(REBOOT, ['EnvironmentConfig', 'SecurityProfileConfig']),
   ...rulesFor(CONTAINERD, ['RegistryAuthConfig', 'CRICustomizationConfig', 'CRIBaseRuntimeSpecConfig']),
   ['UnattendedInstallConfig.provisioning.diskSelector', RESET],

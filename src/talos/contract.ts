@@ -15,7 +15,7 @@ export function parseContract(text: string): VersionContract {
   const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(text);
   if (match === null) {
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a Talos version`, {
-      hint: 'Write it as v1.13 or v1.13.9.',
+      hint: 'Write a version such as v1.13 or v1.13.9.',
     });
   }
   const contract = `${Number(match[1])}.${Number(match[2])}` as const;
@@ -45,7 +45,7 @@ export function disablesKubernetesDiscovery(contract: VersionContract): boolean 
   return isAtLeastMinor(contract, '1.2');
 }
 
-/** 1.2 alone mirrored k8s.gcr.io to its successor. */
+/** Only Talos 1.2 mirrored k8s.gcr.io to registry.k8s.io. */
 export function mirrorsOldKubernetesRegistry(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.2') && !isAtLeastMinor(contract, '1.3');
 }
@@ -165,7 +165,7 @@ export function honoursPersist(minor: TalosMinor): boolean {
   return !isAtLeastMinor(minor, '1.13');
 }
 
-/** Older programs write KubeSpan only when it is switched on. */
+/** Before 1.13, talosctl writes the KubeSpan setting only if it is enabled. */
 export function writesKubeSpanOff(minor: TalosMinor): boolean {
   return isAtLeastMinor(minor, '1.13');
 }

@@ -32,7 +32,10 @@ export function documentOnlyKeys(document: Fields): readonly string[] {
   return Object.keys(document).filter((key) => !shared.includes(key));
 }
 
-/** Merges the documents into `cluster.etcd`. A document remains only with the keys that have no field. Other documents stay the same objects. */
+/**
+ * Merges the etcd documents into `cluster.etcd`. Keys without an equivalent there stay in their document. Unrelated documents are returned
+ * unchanged.
+ */
 export function etcdAsFields<Value>(documents: readonly Value[]): readonly (Value | Fields)[] {
   if (!documents.some(isEtcdDocument) || !documents.some(isLegacy)) return documents;
   const { issuingCA } = documentOfKind(documents, CA);

@@ -97,7 +97,7 @@ export interface BundleNotes {
   readonly secretsKeyName?: string;
   /** Earlier Secrets keys, the newest first. They only decrypt, so that older backups can be restored. */
   readonly retired?: readonly RetiredKey[];
-  /** The first cluster secret. It keys the digests that are recorded in the cluster, which must outlive a rotation. */
+  /** The original cluster secret, kept as the key for digests stored in the cluster so that they stay valid after a rotation. */
   readonly digestKey?: string;
 }
 

@@ -77,7 +77,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     if (met.mode === 'maintenance' && dialling.fingerprint !== undefined && seen !== dialling.fingerprint) {
       throw new TalosApiError(
         'fingerprint-mismatch',
-        `${describeTarget(dialled)} shows the key ${seen ?? '(none)'}, wanted is ${dialling.fingerprint}`,
+        `${describeTarget(dialled)} shows the key ${seen ?? '(none)'}, but the expected key is ${dialling.fingerprint}`,
       );
     }
     mode = met.mode;

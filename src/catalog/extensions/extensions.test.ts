@@ -49,7 +49,7 @@ test('nvidia is no extension, and the real names are offered', () => {
   const lookup = findExtension('siderolabs/nvidia', 'v1.13.9');
 
   expect(lookup.kind === 'unknown' && lookup.nearest).toContain('nvidia-open-gpu-kernel-modules-production');
-  expect(describeLookup(lookup, 'v1.13.9')).toMatch(/^nvidia is no official extension; did you mean nvidia-open/);
+  expect(describeLookup(lookup, 'v1.13.9')).toMatch(/^nvidia is not an official extension; did you mean nvidia-open/);
 });
 
 test('an extension of a later Talos is unavailable, with the version from which it exists', () => {

@@ -52,7 +52,7 @@ const OFTEN_MEANT: Readonly<Record<string, readonly string[]>> = {
 
 export type ExtensionLookup =
   | { readonly kind: 'exact'; readonly extension: Extension }
-  /** Use `extension`; `notice` says why, and that the schematic id changes with the name. */
+  /** The user wrote a former name of `extension`. `notice` explains the rename and its effect on the schematic id. */
   | { readonly kind: 'renamed'; readonly from: string; readonly extension: Extension; readonly notice: string }
   /** The extension exists, but not in this Talos version. */
   | { readonly kind: 'unavailable'; readonly extension: Extension; readonly since: string }
@@ -96,7 +96,7 @@ export function describeLookup(lookup: ExtensionLookup, talos: string): string |
     case 'unavailable':
       return `${lookup.extension.name} is in Talos ${lookup.since} and later, not in ${tagOf(talos)}`;
     case 'unknown':
-      return `${lookup.name} is no official extension${lookup.nearest.length === 0 ? '' : `; did you mean ${lookup.nearest.join(' or ')}?`}`;
+      return `${lookup.name} is not an official extension${lookup.nearest.length === 0 ? '' : `; did you mean ${lookup.nearest.join(' or ')}?`}`;
   }
 }
 

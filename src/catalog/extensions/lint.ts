@@ -85,8 +85,8 @@ function resolve(use: ExtensionUse): ResolvedUse {
 }
 
 /**
- * The public factory answers 400 for a name that it does not have; the extensions of other factories and of newer releases are not known
- * here.
+ * An unknown extension is an error, because the public factory answers 400. It is only a warning for a custom factory or a newer Talos, whose
+ * extensions the catalogue does not list.
  */
 function severityOf(
   kind: 'exact' | 'renamed' | 'unavailable' | 'unknown',
@@ -122,7 +122,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
     findings.push({
       ...byRule('nvidia-two-drivers'),
       message: `two NVIDIA kernel modules on one node: ${drivers.map(([name]) => name).join(', ')}`,
-      hint: 'Open modules for Turing and later, nonfree for older cards.',
+      hint: 'Keep one driver: the open modules for Turing and later, or nonfree for older cards.',
       source,
     });
   }
@@ -156,7 +156,7 @@ const EXPOSING_EXTENSIONS: readonly { readonly name: string; readonly message: s
   {
     name: 'nfs-utils',
     message: 'rpcbind listens on port 111 of all addresses',
-    hint: 'Shut it with the ingress firewall (NetworkDefaultActionConfig), or use NFSv4, which needs no extension.',
+    hint: 'Block the port with the ingress firewall (NetworkDefaultActionConfig), or use NFSv4, which needs no extension.',
   },
 ];
 
@@ -186,7 +186,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
     findings.push({
       ...byRule('extension-no-op'),
       message: 'mdadm is empty from Talos 1.14 on: the tool is in the core OS',
-      hint: 'Remove it.',
+      hint: 'Remove the mdadm extension.',
     });
   }
   return findings;
@@ -248,9 +248,9 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
   const elsewhere = (name: string, where: string, ifVirtual = ''): void => {
     findings.push({
       ...byRule('extension-wrong-platform'),
-      // Only the machine itself knows whether it is bare metal: a metal image in a VM is common.
+      // The platform only suggests bare metal, because VMs often run the metal image.
       message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${NEVER_BOOTED}`,
-      hint: `${ifVirtual === '' ? 'Take' : `If it is one, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, take`} ${name} out of this node's image.`,
+      hint: `${ifVirtual === '' ? 'Take' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, take`} ${name} out of this node's image.`,
       source: NEVER_BOOTED_SOURCE,
     });
   };
@@ -313,7 +313,7 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
     return {
       ...byRule('extension-not-configured'),
       message: `${name} has no EtcFileConfig named ${etcFile.name}: ${NEVER_BOOTED}`,
-      hint: `From Talos ${etcFile.since} on it reads /etc/${etcFile.name} of the host, and no ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${etcFile.name}, contents: …}\`.`,
+      hint: `From Talos ${etcFile.since} on, the extension reads the host's /etc/${etcFile.name} and ignores ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${etcFile.name}, contents: …}\`.`,
       source: NEVER_BOOTED_SOURCE,
     };
   });

@@ -62,7 +62,7 @@ export type FeatureProof =
       readonly container?: FeatureDocument;
       /** The StorageClass of a volume that every pod mounts at /data. */
       readonly storageClass?: string;
-      /** Groups of nodes: each later pod runs on the next node of its group, and its volume has to follow. Absent: all on the same node. */
+      /** Node groups for testing that a volume moves: each pod runs on the next node of its group. If absent, all pods run on one node. */
       readonly moves?: readonly (readonly string[])[];
     };
 

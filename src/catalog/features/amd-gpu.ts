@@ -44,7 +44,7 @@ export const AMD_GPU: FeatureDefinition = {
   checks: () => checksOfHardware('amd-gpu'),
   addon: amdAddon,
   inCluster: 'the AMD device plugin, or with `operator: true` ROCm’s GPU operator with driver.enable=false',
-  removal: ['Pods first, then the extension with an upgrade.'],
+  removal: ['Remove the GPU pods first. An upgrade then removes the extension.'],
   notes: ['The carve-out in the firmware (UMA) stays small, so that GTT can be large.'],
   source: `${GUIDES}/amd-gpu`,
 };
@@ -67,7 +67,7 @@ const EVERYWHERE = [{ operator: 'Exists' }];
 
 /** ROCm/gpu-operator v1.5.1 helm-charts-k8s/values.yaml */
 const OPERATOR_VALUES = {
-  // The driver is in the image. Only the part that builds modules needs cert-manager.
+  // Disable kernel module management, because the driver is in the image. This also removes the need for cert-manager.
   kmm: { enabled: false, watch: false },
   'node-feature-discovery': { enabled: false },
   installdefaultNFDRule: false,

@@ -24,7 +24,7 @@ export const METRICS_SERVER: FeatureDefinition = {
   }),
   inCluster:
     'kubelet-serving-cert-approver first: without it logs and exec break, since nobody signs the certificates; then metrics-server, without --kubelet-insecure-tls',
-  removal: ['metrics-server first, then the feature, then the approver.'],
+  removal: ['Remove metrics-server first, then the feature, then the approver.'],
   source: `${GUIDES}/kubernetes-guides/monitoring-and-observability/deploy-metrics-server`,
 };
 
@@ -32,12 +32,15 @@ export const SPEGEL: FeatureDefinition = {
   name: 'spegel',
   title: 'Spegel: nodes give one another the images that they have',
   options: {},
-  // Talos throws layers away once they are unpacked, and a mirror has nothing to serve then.
+  // Keep image layers so that Spegel can serve them. By default Talos discards them after unpacking.
   config: () => ({ containerd: { plugins: { 'io.containerd.cri.v1.images': { discard_unpacked_layers: false } } } }),
   checks: () => [{ kind: 'pods', namespace: 'spegel', selector: 'app.kubernetes.io/name=spegel' }],
   inCluster:
     'its chart with spegel.containerdRegistryConfigPath=/etc/cri/conf.d/hosts, in a namespace with the pod security level privileged',
-  removal: ['The chart first: it cleans the hosts directory up.', 'Then the feature, with a reboot up to Talos 1.13.'],
+  removal: [
+    'Uninstall the chart first, which cleans up the hosts directory.',
+    'Then the feature, with a reboot up to Talos 1.13.',
+  ],
   notes: [
     'Up to Talos 1.13 the change of containerd’s configuration takes a reboot; from 1.14 on containerd restarts by itself.',
     'Only images that some node has already are served: the first one still needs the registry.',
@@ -84,7 +87,7 @@ export const LOG_SHIPPING: FeatureDefinition = {
       : [
           {
             ...byRule('logs-in-the-clear'),
-            message: 'logs travel neither encrypted nor authenticated: only over a network that you trust',
+            message: 'logs are sent without encryption or authentication, so use a trusted network',
           },
         ],
   checks: () => [{ kind: 'unseen', what: 'that the collector receives logs from every node' }],

@@ -48,9 +48,9 @@ export const ETCD_BACKUP: FeatureDefinition = {
   addon: ([use]) => addonOf(use),
   files: (uses) => uses.slice(0, 1).map(ciliumPolicy),
   inCluster: `the ServiceAccount talos.dev/v1alpha1 with the role ${ROLE}, and talos-backup’s CronJob with an age public key; the private key stays outside the cluster`,
-  removal: ['The CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
+  removal: ['Remove the CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
   notes: [
-    'Its files hold the snapshot alone. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` after each change of them.',
+    'These backups contain only the etcd snapshot. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` after each change of them.',
     `${LAST_RELEASE} cannot upload to some stores other than AWS (XAmzContentSHA256Mismatch): write \`install: { version: ${LATER_BUILD} }\` for them.`,
     'A CronJob stops, silently, when the cluster is sick: set `backup.maxAge`.',
   ],
@@ -85,7 +85,7 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
     recipientOf(backup, addonInstallOptions(options)?.version) === undefined && {
       ...error,
       message: 'talos-backup needs an age recipient to encrypt for',
-      hint: 'Write `backup: { recipients: [age1…] }`. It takes the first X25519 key, and no post-quantum or plugin key.',
+      hint: 'Write `backup: { recipients: [age1…] }`. talos-backup uses the first X25519 key, and does not support post-quantum or plugin keys.',
     },
     !/^(?:@[a-z]+|\S+(?: +\S+){4})$/.test(schedule ?? '@hourly') && {
       ...error,
@@ -116,7 +116,7 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
   ].filter((remark) => remark !== false);
 }
 
-/** The release parses only X25519 keys. All other kinds have a second separator, as `age1pq1…` does. */
+/** Picks the age recipient. `LAST_RELEASE` parses only X25519 keys. Other key types contain a second `1` separator, as in `age1pq1…`. */
 function recipientOf(backup: BackupWants | undefined, version = LAST_RELEASE): string | undefined {
   const recipients = backup?.recipients ?? [];
   return recipients.find((key) => /^age1[^1]+$/.test(key)) ?? (version === LAST_RELEASE ? undefined : recipients[0]);
@@ -156,7 +156,7 @@ function addonOf(use: FeatureUse): FeatureAddon {
         spec: {
           schedule: textOption(use.options, 'schedule') ?? '0 * * * *',
           concurrencyPolicy: 'Forbid',
-          // A job that hangs would keep all later ones from starting.
+          // Set a deadline, because a hung job would block all later jobs.
           jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 1800, template: pod } },
         },
       },

@@ -53,7 +53,7 @@ export interface FeatureNode {
 export interface FeatureCluster {
   readonly name: string;
   readonly subnet?: string;
-  /** Shared by the control planes. */
+  /** The virtual IP that the control planes share. */
   readonly vip?: string;
   readonly pods: readonly string[];
   readonly services: readonly string[];
@@ -69,7 +69,7 @@ export interface FeatureCluster {
 
 /** `backup` in the cluster file. */
 export interface BackupWants {
-  /** `s3://…`, or a folder, resolved against the file's folder. */
+  /** An `s3://…` URL, or a folder resolved relative to the cluster file. */
   readonly to: string | undefined;
   /** The two access keys are unresolved secret references. */
   readonly s3: {
@@ -79,7 +79,7 @@ export interface BackupWants {
     readonly accessKeyId?: unknown;
     readonly secretAccessKey?: unknown;
   };
-  /** `s3.ca`, resolved against the file's folder. */
+  /** `s3.ca`, resolved relative to the cluster file. */
   readonly caFile?: string | undefined;
   readonly recipients: readonly string[];
   readonly retention: Readonly<Partial<Record<'hourly' | 'daily' | 'weekly', number | undefined>>> | undefined;
@@ -164,7 +164,7 @@ export interface FeatureDefinition {
   readonly lint?: (use: FeatureUse) => readonly FeatureRemark[];
   /** Validates the value of a secret option. The remark must not reveal the value. */
   readonly checkSecret?: (option: string, value: string, options: FeatureOptions) => FeatureRemark | undefined;
-  /** Reminds of things that expire. */
+  /** Warns about options that expire soon, such as an auth key. */
   readonly remind?: (options: FeatureOptions, now: Date) => FeatureRemark | undefined;
   /** Extra checks after boot. Checks for extensions, services, modules, kernel arguments and sysctls are generated automatically. */
   readonly checks?: (use: FeatureUse) => readonly Probe[];

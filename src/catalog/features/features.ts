@@ -72,7 +72,7 @@ function ofProfile(profile: HardwareProfile): FeatureDefinition {
     }),
     ...(checks === undefined ? {} : { checks: () => checks }),
     ...(profile.inCluster === undefined ? {} : { inCluster: profile.inCluster.replace(/\.$/, '') }),
-    removal: ['What uses it in the cluster first, then the extensions with an upgrade.'],
+    removal: ['Remove the workloads that use the feature first. An upgrade then removes the extensions.'],
     ...(notes === undefined ? {} : { notes }),
     source,
   };

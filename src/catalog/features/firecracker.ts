@@ -59,7 +59,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
     'devmapper: the thin pool, there at every boot before containerd starts',
   ],
   removal: [
-    'Pods that name the RuntimeClass first.',
+    'Remove the pods that use the RuntimeClass first.',
     'Then containerd’s part, with a reboot up to Talos 1.13, then the feature with an upgrade, then the scratch file and its volume.',
   ],
   notes: [
@@ -152,8 +152,8 @@ function pluginOf(snapshotter: string): string {
 }
 
 /**
- * A snapshotter that fails takes the CRI plugin with it (containerd plugins/metadata/plugin.go: all but skipped ones count): devmapper fails without
- * its pool, blockfile is skipped without its scratch file.
+ * The prerequisites for enabling the snapshotter. If a snapshotter fails to load, the CRI plugin fails too (containerd
+ * plugins/metadata/plugin.go). devmapper fails without its pool, whereas blockfile is only skipped without its scratch file.
  */
 function gateOf(use: FeatureUse): FeatureGate | undefined {
   const snapshotter = snapshotterOf(use);
@@ -178,7 +178,7 @@ function gateOf(use: FeatureUse): FeatureGate | undefined {
             todo: 'write the file by a patch, as this Talos ships it, without that line among disabled_plugins',
           },
         ]
-      : [{ path: `/dev/mapper/${textOption(use.options, 'pool') ?? ''}`, todo: 'make the thin pool' }];
+      : [{ path: `/dev/mapper/${textOption(use.options, 'pool') ?? ''}`, todo: 'create the thin pool' }];
   return { what: 'containerd’s part', part: pluginOf(snapshotter), until: [firecracker, ...own] };
 }
 
@@ -195,13 +195,13 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
     return [
       error(
         `a patch of \`${node.name}\` sets scratch_file: when that file is missing, containerd does not come up, and so the node does not`,
-        `Leave it out, and make ${blockfileRoot(use)}/scratch itself: a missing one then only keeps pods of kata-fc from starting.`,
+        `Remove scratch_file, and create ${blockfileRoot(use)}/scratch directly. If that file is missing, only kata-fc pods fail to start.`,
       ),
     ];
   if (snapshotter === 'devmapper' && !isAtLeastMinor(node.talos, '1.14'))
     return [
       error(
-        `the devmapper snapshotter is not in Talos ${node.talos}: it is from 1.14 on`,
+        `the devmapper snapshotter is not in Talos ${node.talos}: it needs Talos 1.14 or later`,
         'Write `snapshotter: blockfile`.',
       ),
     ];

@@ -29,7 +29,7 @@ export const NVIDIA: FeatureDefinition = {
     const driver =
       textOption(options, 'driver') === 'proprietary' ? 'nonfree-kmod-nvidia' : 'nvidia-open-gpu-kernel-modules';
     return {
-      // One branch for all: a driver and a toolkit of two branches do not work together.
+      // The driver and the toolkit must come from the same branch to work together.
       extensions: [
         `${driver}-${branch}`,
         `nvidia-container-toolkit-${branch}`,

@@ -48,7 +48,7 @@ export const KUBE_VIP: FeatureDefinition = {
   ],
   notes: [
     'The address is `network.vip`. It works on a link with layer 2 only, and never on that of a tailnet.',
-    'It comes before the pod network, as soon as the first API server answers; nodes do not need it for that.',
+    'kube-vip is installed before the pod network, as soon as the first API server answers. Nodes do not need the VIP until then.',
   ],
   source: 'https://github.com/kube-vip/kube-vip',
 };

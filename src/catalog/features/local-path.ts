@@ -30,7 +30,7 @@ export const LOCAL_PATH: FeatureDefinition = {
     return [
       {
         ...byRule('local-path-volume'),
-        message: `\`${use.node.name}\` has no volume \`${name}\`: without it the provisioner makes the folder on EPHEMERAL, and its volumes fill that`,
+        message: `\`${use.node.name}\` has no volume \`${name}\`: the provisioner would store pod volumes on EPHEMERAL and fill it up`,
         hint: `Write \`volumes: {${name}: {size: …, disk: …}}\` on the node or its class, or name another one: \`volume: NAME\`.`,
         option: 'volume',
       },
@@ -61,8 +61,8 @@ export const LOCAL_PATH: FeatureDefinition = {
     'Then the provisioner, then the volume of the node, on which everything else stays until it is wiped.',
   ],
   notes: [
-    'Hand over only when the volume is ready and mounted: before that the provisioner makes its directories on /var and fills the system disk.',
-    'It has no quota: one volume of a pod can take the whole of the node’s.',
+    'Start the provisioner only when the volume is ready and mounted: before that the provisioner makes its directories on /var and fills the system disk.',
+    'The provisioner has no quotas, so one pod can fill the node’s whole volume.',
   ],
   source: 'https://docs.siderolabs.com/kubernetes-guides/csi/local-storage',
 };
@@ -72,7 +72,7 @@ function lintIgnoredNamespace(use: FeatureUse): readonly FeatureRemark[] {
   if (wants === undefined || (wants.manifests ?? wants.chart) !== undefined) return [];
   if (namespaceOf(use) === 'local-path-storage') return [];
   const message = '`namespace` does not move what `install` installs: the published manifest names local-path-storage';
-  const hint = 'Leave it out, or name manifests of your own under `install`.';
+  const hint = 'Remove `namespace`, or name manifests of your own under `install`.';
   return [{ ...byRule('no-effect'), message, hint, option: 'namespace' }];
 }
 

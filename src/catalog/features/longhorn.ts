@@ -10,10 +10,7 @@ import { textOption } from './options.ts';
 
 const PROVISIONER = 'driver.longhorn.io';
 
-/**
- * Longhorn keeps its data in a user volume of the node when there is one, else in a folder of EPHEMERAL that the kubelet must be given as a
- * mount.
- */
+/** Longhorn stores its data in the node's user volume. Without one, it uses a folder on EPHEMERAL, which must be mounted into the kubelet. */
 export const LONGHORN: FeatureDefinition = {
   name: 'longhorn',
   title: 'Longhorn storage',
@@ -140,7 +137,7 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
       ...(selector.length === 0 ? {} : { systemManagedComponentsNodeSelector: selector.join(';') }),
     },
     persistence: {
-      // More copies than nodes leave every volume degraded for ever.
+      // With more replicas than nodes, every volume would stay degraded.
       defaultClassReplicaCount: Math.min(3, serving.length),
       ...(isV2 ? { dataEngine: 'v2' } : {}),
     },
@@ -218,7 +215,9 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
       ...byRule('unknown-volume'),
       message: `feature \`longhorn\` names volume \`${name}\`, which \`${node.name}\` does not have`,
       hint:
-        node.volumes.length === 0 ? 'It has none.' : `It has ${node.volumes.map((known) => known.name).join(', ')}.`,
+        node.volumes.length === 0
+          ? 'The node has no volumes.'
+          : `The node has ${node.volumes.map((known) => known.name).join(', ')}.`,
       option: 'volume',
     },
   ];

@@ -15,7 +15,12 @@ export const NUT_CLIENT: FeatureDefinition = {
   options: {
     ups: { kind: 'text', brief: 'the UPS and its NUT server: rack@10.0.9.5', isRequired: true },
     username: { kind: 'text', brief: 'the user on the NUT server', isRequired: true },
-    password: { kind: 'secret', brief: 'their password', isRequired: true, sample: 'sample-of-a-rehearsal' },
+    password: {
+      kind: 'secret',
+      brief: 'the password of the NUT user',
+      isRequired: true,
+      sample: 'sample-of-a-rehearsal',
+    },
     powerValue: { kind: 'number', brief: 'the number of power supplies that this UPS feeds; 1 by default' },
   },
   image: () => ({ extensions: ['nut-client'] }),
@@ -93,7 +98,7 @@ export const WATCHDOG: FeatureDefinition = {
     return [timer, { kind: 'watchdog', device, timeout: textOption(options, 'timeout') ?? '5m' }];
   },
   removal: ['The config document is removed: the timer is disarmed, and nothing stays on disk.'],
-  notes: ['Choose two minutes or more: the firmware counts on through a long kexec.'],
+  notes: ['Choose two minutes or more: the timer keeps running during a long kexec.'],
   source: 'https://docs.siderolabs.com/talos/latest/build-and-extend-talos/cluster-operations-and-maintenance/watchdog',
 };
 

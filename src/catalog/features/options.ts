@@ -50,8 +50,8 @@ function checkInstall(
       message: `Ichor does not install the part of \`${name}\` that runs in the cluster`,
       hint:
         inCluster === undefined
-          ? 'It has none: leave `install` out.'
-          : `Install it by GitOps or by hand: ${inCluster}.`,
+          ? 'This feature has no add-on: leave `install` out.'
+          : `Install the add-on by GitOps or by hand: ${inCluster}.`,
       option: 'install',
     },
   ];

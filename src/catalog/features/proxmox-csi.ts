@@ -18,7 +18,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
   title: 'Volumes of pods as disks of Proxmox VE (proxmox-csi-plugin)',
   options: {
     tokenId: { kind: 'text', brief: 'API token of the driver: kubernetes-csi@pve!csi', isRequired: true },
-    token: { kind: 'secret', brief: 'its secret', isRequired: true, sample: 'sample-of-a-rehearsal' },
+    token: { kind: 'secret', brief: 'the secret of the API token', isRequired: true, sample: 'sample-of-a-rehearsal' },
     storage: { kind: 'text', brief: 'Proxmox storage for the volumes: local-lvm', isRequired: true },
     url: { kind: 'text', brief: 'the URL of the Proxmox API; the nodes’ `proxmox.url` by default' },
     region: { kind: 'text', brief: 'name of the Proxmox cluster in Kubernetes; proxmox by default' },
@@ -115,7 +115,7 @@ function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
   if (node.proxmox?.host === undefined && node.labels?.[ZONE] === undefined && !node.isPatched(ZONE))
     remarks.push({
       ...byRule('proxmox-csi-host'),
-      message: `the Proxmox host of \`${node.name}\` is not known: without it the driver does not start there`,
+      message: `the Proxmox host of \`${node.name}\` is not known, so the CSI driver cannot start on that node`,
       hint: 'Write `proxmox: {node: HOST}` on the node or its class, or leave the node out: `nodes: […]`.',
     });
   if (Boolean(options['install']) && urlOf(use) === undefined)

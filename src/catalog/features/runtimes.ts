@@ -4,7 +4,7 @@ import { featureNodeLabels, runtimeClass } from './in-cluster.ts';
 import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
 const RUNTIME_REMOVAL = [
-  'Pods that name the RuntimeClass first.',
+  'Remove the pods that use the RuntimeClass first.',
   'Then the feature, with an upgrade for the extension. The RuntimeClass stays behind: delete it.',
 ];
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/container-runtime';

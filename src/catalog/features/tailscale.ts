@@ -123,7 +123,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('feature-option-invalid'),
       message: `${JSON.stringify(expires)} is not a valid expiry date`,
-      hint: 'Write it as 2026-12-31.',
+      hint: 'Write the date as 2026-12-31.',
       option: 'expires',
     });
   if (options['authOnce'] === false)
@@ -136,7 +136,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
   if (options['hostname'] !== undefined && cluster.featureNodeCount > 1)
     remarks.push({
       ...byRule('ts-hostname-shared'),
-      message: `${cluster.featureNodeCount} nodes would all be called \`${String(options['hostname'])}\` in the tailnet: it names them -1, -2 …`,
+      message: `${cluster.featureNodeCount} nodes would all be called \`${String(options['hostname'])}\` in the tailnet, so Tailscale appends -1, -2 …`,
       hint: 'Leave `hostname` out: each node then goes by its own name.',
       option: 'hostname',
     });
@@ -169,7 +169,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
       {
         ...byRule('ts-accept-own'),
         message:
-          'nodes that accept routes and advertise the cluster’s own would send the cluster’s traffic through the tailnet',
+          'nodes that accept routes and advertise the cluster’s networks would send the cluster’s traffic through the tailnet',
         hint: 'Take `acceptRoutes` out, or advertise other networks.',
         option: 'acceptRoutes',
       },
@@ -210,7 +210,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
     return key.startsWith('tskey-')
       ? wrong(
           'is a Tailscale key, but `loginServer` names another server',
-          'Make a key there: headscale preauthkeys create --tags …',
+          'Create a key on the Headscale server: headscale preauthkeys create --tags …',
         )
       : undefined;
   }
@@ -225,13 +225,13 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
             rule: 'ts-key-kind',
             message:
               'the OAuth secret makes keys for ephemeral devices: the node is forgotten when it is away for a while',
-            hint: 'End it with ?ephemeral=false&preauthorized=true.',
+            hint: 'End the secret with ?ephemeral=false&preauthorized=true.',
             option: 'authKey',
           };
     }
     return wrong(
       'gives the secret of an OAuth client, which can do far more than join',
-      'Make an auth key; or write `oauth: true` and `tags` when it is meant.',
+      'Make an auth key; or, to use the OAuth client on purpose, write `oauth: true` and `tags`.',
     );
   }
   if (key.startsWith('tskey-')) return undefined;
@@ -255,7 +255,7 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
       days < 0
         ? `the Tailscale key lapsed on ${expires}: no new node can join with it, and none that loses its state`
         : `the Tailscale key lapses in ${days} days, on ${expires}`,
-    hint: 'Make a new one, put it where the reference points, and correct `expires`.',
+    hint: 'Create a new key, store it where `authKey` points, and update `expires`.',
     option: 'expires',
   };
 }

@@ -24,7 +24,7 @@ export function needsKvm({ node }: FeatureUse): readonly FeatureRemark[] {
   return [
     {
       ...byRule('kata-nested'),
-      message: `\`${node.name}\` is a virtual machine: Kata needs /dev/kvm in it, so nested virtualisation and CPU type host`,
+      message: `\`${node.name}\` is a virtual machine: Kata needs /dev/kvm, so enable nested virtualisation and set the CPU type to host`,
     },
   ];
 }

@@ -68,8 +68,8 @@ export interface PciDevice {
 }
 
 /**
- * Profiles that fit the machine, the more particular ones instead of the general (`amd-strix-halo` instead of `amd-gpu`).
- * Microcode is left out for virtual machines, whose hypervisor owns it.
+ * Returns the profiles that match the machine, preferring specific ones (`amd-strix-halo` over `amd-gpu`). Microcode is omitted for VMs,
+ * because the hypervisor loads it.
  */
 export function suggestHardware(inventory: MachineInventory): readonly HardwareProfile[] {
   const guests = GUEST_AND_STORAGE_PROFILES.filter(({ detect }) => detect !== undefined && fits(detect, inventory));

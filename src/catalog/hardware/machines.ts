@@ -18,7 +18,7 @@ const NVIDIA_CHECKS: readonly Probe[] = [
   { kind: 'pci-driver', vendor: '10de', classes: ['0300', '0302'], driver: 'nvidia' },
   { kind: 'file', path: '/proc/driver/nvidia/version' },
   { kind: 'file', path: '/run/cdi/nvidia.yaml', since: '1.13' },
-  // Cards of class 0302 (A100, H100, L4, T4) have the second form of NFD's label.
+  // Node Feature Discovery labels cards of PCI class 0302 (A100, H100, L4, T4) with `pci-0302_10de`.
   {
     kind: 'node-label',
     anyOf: [
@@ -267,7 +267,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     extensions: ['realtek-firmware'],
     detect: { pci: [{ vendor: '10ec', classes: ['0200'] }] },
     notes: [
-      'Works in iPXE and has no link in Talos: the firmware is missing.',
+      'If the card works in iPXE but has no link in Talos, the firmware is missing.',
       'pcie_aspm=off helps with cards that lose the link.',
       'RTL8127 (10G) has no driver in these kernels.',
     ],

@@ -53,7 +53,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     key: 'talos.experimental.wipe',
     meaning:
       'Wipes the system disk (system) or its named partitions (system:EPHEMERAL,STATE) at every boot while it is there.',
-    note: 'A loop when it stays on the command line.',
+    note: 'The machine wipes itself in a loop if the argument stays on the command line.',
     source: TALOS,
   },
   {
@@ -229,7 +229,8 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   { key: 'intel_iommu', meaning: 'on: Intel IOMMU.', default: 'on by the kernel of Talos', source: KERNEL },
   {
     key: 'amd_iommu',
-    meaning: 'off turns the AMD IOMMU off: a little memory speed against device passthrough (Kata, KubeVirt).',
+    meaning:
+      'off turns the AMD IOMMU off: memory gets slightly faster, but you lose device passthrough (Kata, KubeVirt).',
     default: 'on',
     source: KERNEL,
   },
@@ -271,8 +272,12 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   { key: 'default_hugepagesz', meaning: 'Size of huge pages when a program names none.', source: KERNEL },
   { key: 'i915.enable_guc', meaning: 'Which firmware of Intel graphics to load; 3 is all.', source: KERNEL },
-  { key: 'i915.force_probe', meaning: 'Take, or with ! leave, this Intel GPU id.', source: KERNEL },
-  { key: 'xe.force_probe', meaning: 'Take this Intel GPU id with the xe driver.', source: KERNEL },
+  {
+    key: 'i915.force_probe',
+    meaning: 'Forces the i915 driver to bind to this Intel GPU id, or with ! to ignore it.',
+    source: KERNEL,
+  },
+  { key: 'xe.force_probe', meaning: 'Forces the xe driver to bind to this Intel GPU id.', source: KERNEL },
   {
     key: 'amdgpu.gttsize',
     meaning: 'System memory that an AMD GPU may use, in MiB.',

@@ -65,7 +65,7 @@ function defaultArgs({ talos, secureboot, platform }: CommandLineWants): readonl
   ];
 }
 
-/** In the order written, as Talos' `AppendAll` does: a removal also takes away earlier arguments of the same list. */
+/** Applies the extra arguments in order, like Talos' `AppendAll`, so a removal also affects earlier entries of `extra`. */
 function applyExtra(base: readonly string[], extra: readonly string[]): readonly string[] {
   let line = base;
   const replaced = new Set<string>();
@@ -104,7 +104,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
       {
         ...byRule('kernel-arg-enforced'),
         message: `${argument}: Talos does not boot without ${key === 'pti' ? 'pti=on' : key}`,
-        hint: 'Leave it out.',
+        hint: 'Remove this entry from the kernel arguments.',
         ...(known === undefined ? {} : { source: known.source }),
       },
     ];
@@ -136,7 +136,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
       {
         ...byRule('kernel-arg-wipes'),
         message: `${argument} in an image wipes the disk at every boot`,
-        hint: 'Give it for one boot only, at the boot menu or in a PXE script.',
+        hint: 'Pass the argument for one boot only, at the boot menu or in a PXE script.',
         source: known.source,
       },
     ];

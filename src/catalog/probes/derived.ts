@@ -4,7 +4,7 @@ import { isAtLeastMinor } from '../version.ts';
 import type { NodeProbe, Probe } from './probe.ts';
 
 export interface ProbedSettings {
-  /** Short names. */
+  /** Extension names, without `siderolabs/`. */
   readonly extensions?: readonly string[];
   /** Removals (`-key`) get no probe. */
   readonly kernelArgs?: readonly string[];

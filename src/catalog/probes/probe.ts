@@ -30,7 +30,7 @@ export type NodeProbe =
     }
   /** A link with this name prefix is not down. Tunnels have no carrier, so their state is `unknown`. */
   | { readonly kind: 'link'; readonly prefix: string }
-  /** The link has an address, inside the range where one is given. */
+  /** The link has an address, which must be inside `range` if that is set. */
   | { readonly kind: 'link-address'; readonly prefix: string; readonly range?: string }
   /** The kernel logs this line at boot. The log is a ring buffer, so a missing line proves nothing. */
   | { readonly kind: 'kernel-log'; readonly says: string; readonly pattern: string }
@@ -134,7 +134,7 @@ export function isClusterProbe(probe: Probe): probe is ClusterProbe {
   return ['runtime-class', 'storage-class', 'longhorn-disks', 'pods'].includes(probe.kind);
 }
 
-/** Whether only the Kubernetes API can answer it. */
+/** True if the probe needs the Kubernetes API. */
 export function needsKubernetes(probe: Probe): boolean {
   return (
     isClusterProbe(probe) ||

@@ -40,7 +40,7 @@ const WRONG: readonly Case[] = [
   [['init'], 4, ['cluster.yaml exists already', '--print']],
   [['init', 'nowhere/cluster.yaml'], 1, ['no such file or folder']],
   [['init', '--print', '--talos', 'v1.99.0'], 1, ['no Kubernetes version is known', '--kubernetes']],
-  [['init', '--print', '--talos', 'latest'], 1, ['no version', 'v1.13.9']],
+  [['init', '--print', '--talos', 'latest'], 1, ['not a version', 'v1.13.9']],
   [['init', '--print', '--gateway', 'router'], 1, ['`network.gateway`', 'Nothing was written']],
   [['init', '--print', '--vip', '192.168.1.1'], 1, ["the gateway's address"]],
   [['init', '--print', '--vip', '10.9.9.9'], 0, ['warning: `network.vip` 10.9.9.9 is outside']],

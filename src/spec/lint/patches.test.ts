@@ -170,7 +170,10 @@ describe('references', () => {
     expect(
       await lint(['w-1: { role: worker', 'w-1: { image: { extensions: [qemu-guest-agent] }, role: worker']),
     ).toMatchObject([
-      { rule: 'extension-wrong-platform', hint: expect.stringContaining('If it is one, write `hardware: [qemu]`') },
+      {
+        rule: 'extension-wrong-platform',
+        hint: expect.stringContaining('If the node is such a VM, write `hardware: [qemu]`'),
+      },
     ]);
     expect(
       rules(await lint(['w-1: { role: worker', 'w-1: { hardware: [intel], proxmox: { vmid: 300 }, role: worker'])),

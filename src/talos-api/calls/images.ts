@@ -9,7 +9,7 @@ import { isTalosError, TalosApiError } from '../errors.ts';
 import type { CallOptions, ImageCalls, ImageStore, InstallerProgress, PulledImage } from '../port.ts';
 import { ask } from './reply.ts';
 
-/** {CONTAINERD, NS_CRI} does not exist. */
+/** The containerd driver and namespace of each image store. Talos has no store for {CONTAINERD, NS_CRI}. */
 const STORES = {
   system: { driver: ContainerDriver.CRI, namespace: ContainerdNamespace.NS_SYSTEM },
   cri: { driver: ContainerDriver.CRI, namespace: ContainerdNamespace.NS_CRI },

@@ -33,8 +33,8 @@ export function createResourceCalls(caller: Caller, specs: SpecReader): Resource
       return messages.flatMap(({ resource }) => (resource === undefined ? [] : decodeResource(resource, specs)));
     },
     watchResources({ namespace, type, id }, options) {
-      // `options` must be sent: without it ≤1.12 crashes in the handler. Bootstrap contents are refused for a single id, whose
-      // present state comes first anyway.
+      // Always send `options`, or the handler of Talos ≤1.12 crashes. Talos rejects `bootstrapContents` for a single id, but sends that
+      // resource's current state first anyway.
       const request =
         id === undefined
           ? { namespace, type, options: { bootstrapContents: true }, apiVersion: 1 }

@@ -66,7 +66,7 @@ function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'l
         options,
         run: (wire) => machine.containers({ namespace: 'k8s.io', driver: ContainerDriver.CRI }, wire),
       });
-      // The sandbox of a pod is listed as well, by the name of the pod; it has no log.
+      // Skip pod sandboxes, which are listed under the pod's name and have no log.
       return reply.containers
         .filter(({ id, podId }) => id !== podId)
         .map(({ id, name, podId, status }) => ({ id, name, pod: podId, isRunning: status === 'CONTAINER_RUNNING' }));

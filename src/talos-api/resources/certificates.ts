@@ -8,7 +8,7 @@ import type { CallOptions, TalosNodeSession } from '../port.ts';
 export interface NodeCertificate {
   readonly name: string;
   readonly pem: string;
-  /** `restart`: only when Talos restarts the kubelet. */
+  /** When the certificate is renewed: automatically, at boot, or when Talos restarts the kubelet. */
   readonly renewal: 'itself' | 'boot' | 'restart';
 }
 

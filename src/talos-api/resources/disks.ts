@@ -64,7 +64,7 @@ export const diskKind: ResourceKind<Disk> = defineKind({
   }),
 });
 
-/** Absent while Talos is not installed, or runs from memory beside an installation that it does not use. */
+/** The disk that Talos is installed on. The resource is absent if Talos is not installed, or runs from memory without using the installation. */
 export interface SystemDisk {
   readonly diskId: string;
   readonly devPath: string;

@@ -29,7 +29,10 @@ export interface BootedImage {
   readonly schematic: { readonly id: string; readonly yaml: string } | undefined;
 }
 
-/** The factory adds an extension of this name whose version is the schematic's id and whose extra info is the schematic (≥1.11). */
+/**
+ * Reads the booted image's extensions and schematic. The factory adds a pseudo-extension `schematic`, with the id as its version and (Talos
+ * ≥1.11) the YAML as its extra info.
+ */
 export async function readBootedImage(session: ResourceCalls, options?: CallOptions): Promise<BootedImage> {
   const all = await readAll(session, extensionKind, options);
   const schematic = all.find((extension) => extension.name === 'schematic');

@@ -11,7 +11,7 @@ export interface MachineConfigText {
   readonly text: string;
   /** Counts the changes since the boot, from 1. */
   readonly version: bigint;
-  /** By the node's own clock, milliseconds since the epoch. */
+  /** The time of the last change, in epoch milliseconds on the node's clock. */
   readonly updatedMs: number;
 }
 
@@ -31,7 +31,7 @@ export const machineConfigKind: ResourceKind<MachineConfigText> = {
   }),
 };
 
-/** undefined in maintenance without any config. */
+/** Reads the running config. Undefined if the node is in maintenance mode and has none. */
 export async function readActiveMachineConfig(
   session: Pick<ResourceCalls, 'getResource'>,
   options?: CallOptions,

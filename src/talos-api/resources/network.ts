@@ -20,7 +20,7 @@ export const addressKind: ResourceKind<AddressStatus> = defineKind({
 export interface RouteStatus {
   /** With prefix length; empty for a default route. */
   readonly destination: string;
-  /** Empty for a network on the link itself. */
+  /** Empty for a directly connected network. */
   readonly gateway: string;
   readonly metric?: number;
 }
@@ -46,7 +46,7 @@ export const hostnameKind: ResourceKind<HostnameStatus> = defineKind({
 });
 
 export interface NodeAddresses {
-  /** With prefix lengths. */
+  /** Addresses in CIDR notation. */
   readonly addresses: readonly string[];
 }
 

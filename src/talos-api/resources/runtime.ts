@@ -43,7 +43,7 @@ export interface UnattendedInstallStatus {
   readonly error: string;
 }
 
-/** 1.14 and later; `unimplemented` before. */
+/** Exists from Talos 1.14 on. Older nodes answer `unimplemented`. */
 export const unattendedInstallKind: ResourceKind<UnattendedInstallStatus> = defineKind({
   namespace: 'runtime',
   type: 'UnattendedInstallStatuses.runtime.talos.dev',

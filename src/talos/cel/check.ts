@@ -21,7 +21,10 @@ export function celProblem(expression: string, environment: CelEnvironmentName, 
   return problem;
 }
 
-/** Ichor itself writes this expression into nearly every config. The parser takes longer to load than a small cluster takes to check. */
+/**
+ * The link selector that Ichor writes into nearly every config. It is accepted unparsed, because loading the CEL parser takes longer than
+ * checking a small cluster.
+ */
 const RENDERED = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"$/;
 
 /** Caches valid expressions without their string contents, so `disk.serial == "…"` is parsed once for all nodes. */
@@ -44,7 +47,7 @@ function problemOf(expression: string, environment: CelEnvironmentName, minor: T
   if (parsed.problem !== undefined) return parsed.problem;
   try {
     const type = typeText(outputType(parsed.expr, celEnvironment(environment, minor)));
-    return type === wanted ? undefined : `it gives ${type}, and ${wanted} is needed`;
+    return type === wanted ? undefined : `the result is ${type}, but must be ${wanted}`;
   } catch (reason) {
     if (reason instanceof CelProblem) return reason.message;
     throw reason;

@@ -28,7 +28,7 @@ export class CelProblem extends Error {
 
 export interface Checking {
   readonly environment: CelEnvironment;
-  /** Innermost last; loop variables of macros come on top. */
+  /** The stack of variable scopes, innermost last. Macros push their loop variables. */
   readonly scopes: readonly ReadonlyMap<string, CelType>[];
   readonly found: Substitution;
   readonly fresh: () => CelType;
@@ -227,7 +227,7 @@ function operatorWord(name: string): string {
   return operator === '' ? name : operator;
 }
 
-/** The commonest mistake: sizes are unsigned. */
+/** A hint for the most common mistake: comparing an unsigned size with a signed integer. */
 function numberHint(given: string): string {
   return given.includes('uint') && /\bint\b/.test(given)
     ? ': write whole numbers that are compared with sizes as 10u'

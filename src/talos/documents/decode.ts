@@ -58,13 +58,16 @@ export function decodeDocuments(text: string, talos: string): DecodedConfig {
 export function decodeWritten(written: readonly Emittable[], talos: string): DecodedConfig {
   const context = contextFor(talos);
   const dialect = dialectOf(context.minor);
-  // The library of 1.11 reads some texts differently from how it has written them.
+  // The YAML library of Talos 1.11 does not round-trip some strings, so serialise and reparse to get the same result.
   if (!dialect.quotesMergeWord || dialect.leadingBreak === 'lost')
     return decodeDocuments(written.map((tree) => emit(tree, dialect)).join('---\n'), talos);
   return readRoots(written.map(nodeOfWritten), context, talos);
 }
 
-/** Parts of a text that are newer than this Ichor; empty for releases with tables, and for a text that does not load. */
+/**
+ * Notices about kinds and fields that are newer than Ichor's tables. Empty if the tables cover this Talos version, or the config does not
+ * load.
+ */
 export function noticesOf(text: string, talos: string): readonly ConfigFinding[] {
   return isBeyondTables(talos) ? decodeDocuments(text, talos).notices : [];
 }

@@ -8,7 +8,7 @@ export interface ConfigFinding {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly hint?: string;
-  /** The newest release with tables refuses this; the release in question is newer and may accept it. */
+  /** The finding is based on the rules of an older Talos release, so the node's newer release may accept the setting. */
   readonly isByOlderRules?: true;
   /** The v1alpha1 field that conflicts with this setting. One of the two must be removed. */
   readonly clash?: readonly (string | number)[];

@@ -131,7 +131,7 @@ export function withoutPointer(type: TypeRef): TypeRef {
   return type.kind === 'pointer' ? withoutPointer(type.of) : type;
 }
 
-/** The shape of a named type; undefined for the others. Pointers are looked through. */
+/** The shape of a named type, after dereferencing pointers. Undefined for unnamed types. */
 export function shapeOf(table: DocumentTable, type: TypeRef): TypeShape | undefined {
   const bare = withoutPointer(type);
   return bare.kind === 'named' ? table.types.get(bare.name) : undefined;

@@ -21,7 +21,7 @@ export interface EffectiveConfig {
   /** True if the config has a document of unknown kind, so the other fields may be incomplete. */
   readonly hasUnknownKind: () => boolean;
   readonly links: readonly EffectiveLink[];
-  /** Physical links that no entry names run DHCPv4. */
+  /** True if physical links that the config does not mention use DHCPv4. */
   readonly defaultDhcp: boolean;
   /** The VIPs of all links. */
   readonly vips: readonly string[];
@@ -35,7 +35,7 @@ export interface EffectiveConfig {
   readonly etcd: { readonly args: readonly string[]; readonly image?: string };
   /** The values of etcd's extra arguments. */
   readonly etcdValues: Readonly<Record<string, string>>;
-  /** Routes come by BGP. */
+  /** True if the node learns routes through BGP. */
   readonly hasRoutingDaemon: boolean;
   readonly discovery: boolean;
   readonly kubeSpan: boolean;
@@ -48,7 +48,7 @@ export interface EffectiveConfig {
   readonly host: EffectiveHost;
   readonly kubernetes: EffectiveKubernetes;
   readonly registries: EffectiveRegistries;
-  /** Whether any value contains the text: a later patch may have deleted or replaced what an earlier one set. */
+  /** True if any value of the final config contains the text. Values that a later patch deleted or replaced do not count. */
   readonly mentions: (text: string) => boolean;
 }
 

@@ -3,7 +3,7 @@ import { canonicalAddress } from '../values/ip-text.ts';
 import type { LinkEntry } from './entries.ts';
 
 export interface EffectiveLink extends Omit<LinkEntry, 'name'> {
-  /** All its names in the config. */
+  /** All names that the config uses for this link. */
   readonly names: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import type { ConfigDocuments } from './documents.ts';
 import type { ConfigRecord } from './words.ts';
 import { isRecord, mapAt, textAt, valueAt } from './words.ts';
 
-/** `v1alpha1_sequencer_tasks.go` `Install`; since 1.14 `runtime/unattended_install.go`. */
+/** How the config selects the install disk. Source: `Install` in `v1alpha1_sequencer_tasks.go`; since 1.14 `runtime/unattended_install.go`. */
 export type InstallTarget =
   /** A device, or a link to one. */
   | { readonly kind: 'path'; readonly path: string }
@@ -16,7 +16,7 @@ export type InstallTarget =
 export interface EffectiveVolume {
   readonly kind: (typeof VOLUME_KINDS)[number];
   readonly name: string;
-  /** CEL that chooses its disk. */
+  /** The CEL expression that selects the volume's disk. */
   readonly match?: string;
   /** The size as written: absolute or relative. */
   readonly maxSize?: string;

@@ -49,7 +49,7 @@ export interface GenerateOptions {
   readonly dnsDomain?: string;
   readonly podSubnets?: readonly string[];
   readonly serviceSubnets?: readonly string[];
-  /** On unless false. */
+  /** Enables cluster discovery. Default: true. */
   readonly discovery?: boolean;
   readonly allowSchedulingOnControlPlanes?: boolean;
   /** Leaves out the label that excludes a control plane from load balancers. talosctl has no such option. */
@@ -114,7 +114,7 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
   if (input.kubernetes === '' && isAtLeastMinor(minor, '1.14'))
     throw new IchorError(
       'invalid-input',
-      'the Kubernetes version is empty: Talos 1.14 and later need one to name images by',
+      'the Kubernetes version is empty: Talos 1.14 and later need a version for the image tags',
     );
   return {
     type,

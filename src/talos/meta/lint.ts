@@ -134,7 +134,7 @@ function privacy({ isPublicFactory }: MetaLintContext): readonly MetaFinding[] {
       ...byRule('meta-public'),
       message:
         'the schematic holds this network document, needs an image of its own for each node, and can be read at the public factory by anyone who knows its id',
-      hint: 'A self-hosted factory, or INSTALLER_META_BASE64 in an own boot script, keeps it private.',
+      hint: 'To keep the network settings private, use a self-hosted factory, or INSTALLER_META_BASE64 in your own boot script.',
     },
   ];
 }

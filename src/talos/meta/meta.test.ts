@@ -180,7 +180,7 @@ test('above 256 bytes they are zipped, before Talos 1.6.3 not', () => {
 
 test('a value with ";" and a key above 255 are refused', () => {
   expect(() => encodeMeta([{ key: 10, value: 'a;b' }], 'v1.13.9')).toThrow(/holds ";"/);
-  expect(() => encodeMeta([{ key: 256, value: 'a' }], 'v1.13.9')).toThrow(/256 is no META key/);
+  expect(() => encodeMeta([{ key: 256, value: 'a' }], 'v1.13.9')).toThrow(/256 is not a META key/);
 });
 
 test('what is encoded is what the node decodes', () => {

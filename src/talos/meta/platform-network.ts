@@ -212,7 +212,7 @@ function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, p
 function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPosition): string {
   if (kind === 'text' || text === '') return text;
   if (kind === 'ip') {
-    if (isIP(text) === 0) throw refused(place.path, `is ${JSON.stringify(text)}, which is no IP address`);
+    if (isIP(text) === 0) throw refused(place.path, `is ${JSON.stringify(text)}, which is not an IP address`);
     return text;
   }
   const [host = '', bits = '', ...rest] = text.split('/');
@@ -229,7 +229,8 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPo
 
 function durationOf(text: string, place: ReadPosition): string {
   const written = durationText(text);
-  if (written === undefined) throw refused(place.path, `is ${JSON.stringify(text)}, which is no duration such as 1s`);
+  if (written === undefined)
+    throw refused(place.path, `is ${JSON.stringify(text)}, which is not a duration such as 1s`);
   return written;
 }
 

@@ -16,7 +16,7 @@ export interface StaticNetwork {
   readonly mtu?: number;
   /** Puts the addresses on this VLAN over `link`. */
   readonly vlan?: number;
-  /** The default is `LINK.VLAN`. Linux takes 15 characters. */
+  /** The name of the VLAN link, at most 15 characters on Linux. Default: `LINK.VLAN`. */
   readonly vlanName?: string;
 }
 

@@ -27,7 +27,7 @@ export interface MetaValue {
 
 const GZIP_ABOVE_BYTES = 256;
 
-/** The value of INSTALLER_META_BASE64. Refuses `;`, which ends a value there. */
+/** Encodes the values for INSTALLER_META_BASE64. Rejects values that contain the separator `;`. */
 export function encodeMeta(values: readonly MetaValue[], talos: string): string {
   const text = values
     .map(({ key, value }) => `0x${checkedKey(key).toString(16)}=${checkedValue(key, value)}`)
@@ -45,7 +45,7 @@ export function decodeMeta(encoded: string): readonly MetaValue[] {
     const equals = entry.indexOf('=');
     const key = Number(entry.slice(0, equals));
     if (equals < 0 || !Number.isInteger(key) || key < 0 || key > 255)
-      throw new IchorError('invalid-input', `META values hold ${JSON.stringify(entry)}, which is no key=value`);
+      throw new IchorError('invalid-input', `META values hold ${JSON.stringify(entry)}, which is not a key=value pair`);
     return { key, value: entry.slice(equals + 1) };
   });
 }
@@ -57,8 +57,8 @@ export function metaKernelArgs(values: readonly MetaValue[], talos: string): rea
 
 function checkedKey(key: number): number {
   if (Number.isInteger(key) && key >= 0 && key <= 255) return key;
-  throw new IchorError('invalid-input', `${key} is no META key: they go from 0 to 255`, {
-    hint: 'Keys 12 to 14 are free for own use.',
+  throw new IchorError('invalid-input', `${key} is not a META key: keys range from 0 to 255`, {
+    hint: 'Keys 12 to 14 are free for your own use.',
   });
 }
 
@@ -67,6 +67,6 @@ export function checkedValue(key: number, value: string): string {
   throw new IchorError(
     'invalid-input',
     `the value of META key ${key} holds ";", which is the separator between META values`,
-    { hint: 'Write the value without it; YAML never needs it.' },
+    { hint: 'Remove the semicolon from the value. YAML never needs one.' },
   );
 }

@@ -105,7 +105,7 @@ function migrateUntilAccepted(
   }
 }
 
-/** Parts of the text that belong to a Talos that Ichor does not know yet stay unchanged. */
+/** Notices for settings from a Talos newer than Ichor's tables. These settings are not migrated. */
 function newerThanKnown(text: string, talos: string): readonly MigrationNotice[] {
   return noticesOf(text, talos)
     .filter(({ path }) => path.at(-1) !== '$patch')
@@ -116,7 +116,7 @@ function newerThanKnown(text: string, talos: string): readonly MigrationNotice[]
     }));
 }
 
-/** A list at the top: RFC 6902, in JSON or YAML. */
+/** True for an RFC 6902 patch, recognised by its top-level list. */
 function isOperations(text: string, minor: TalosMinor): boolean {
   const [root] = parseDocuments(text, minor);
   return root !== undefined && resolveAlias(root).kind === 'seq';
@@ -191,7 +191,7 @@ class Migrator {
     const kinds = new Set(this.#added.map(({ kind }) => kind));
     const said = new Set(this.#added);
     for (const implied of impliedDocuments(plain, kinds)) this.#place(implied, 'unless said');
-    // Authorizers are asked in this order, and Node and RBAC always came first.
+    // Put the implied documents first: authorizers are consulted in document order, and Node and RBAC always came first.
     this.#added = [...this.#added.filter((document) => !said.has(document)), ...said];
   }
 
@@ -284,7 +284,7 @@ class Migrator {
       this.#notices.push({
         path: '',
         line: 0,
-        message: `the result needs a look, Talos ${this.#to} would not load it: ${messageOf(error)}`,
+        message: `check the result, because Talos ${this.#to} would not load it: ${messageOf(error)}`,
       });
     }
   }
@@ -370,7 +370,7 @@ function looseComments(pieces: readonly string[]): string {
   return comments.flatMap((comment) => (comment === '' ? [] : [`${comment}\n\n`])).join('');
 }
 
-/** Whether nothing is left to merge; comments that a person wrote at the top level stay with the first document. */
+/** True if the document is empty apart from `version`. A top-level comment counts as content, so that it is kept. */
 function isOnlyVersion(source: string): boolean {
   return source.split('\n').every((line) => ['', '{}'].includes(line.trim()) || line.startsWith('version:'));
 }

@@ -42,7 +42,7 @@ export interface TargetField {
   readonly value: Node | PlainValue;
 }
 
-/** The content moves unchanged. */
+/** A rule that moves a field's value unchanged. */
 export function moved(since: TalosMinor, from: string, kind: string, to: string): MigrationRule {
   return {
     since,
@@ -51,7 +51,7 @@ export function moved(since: TalosMinor, from: string, kind: string, to: string)
   };
 }
 
-/** The content is converted into another form. */
+/** A rule that converts a field's value to a new format. */
 export function convertedField(
   since: TalosMinor,
   from: string,

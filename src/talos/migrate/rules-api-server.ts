@@ -60,7 +60,7 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
   if (names.length === 0) return undefined;
   if (url === '' || audience === '') {
     notices.push(
-      `${names.join(', ')}: stays, and Talos 1.14 refuses it: oidc-issuer-url and oidc-client-id are not both here, so write the KubeAuthenticationConfig where they are`,
+      `${names.join(', ')}: stays, and Talos 1.14 refuses it: oidc-issuer-url and oidc-client-id are not both here, so write the KubeAuthenticationConfig in the patch that sets them`,
     );
     return undefined;
   }

@@ -81,7 +81,7 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
   convertedField('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
 ];
 
-/** Talos itself generates one plugin: many patches do nothing but delete it. */
+/** Deleting the whole list becomes a deletion of PodSecurity, the only plugin that Talos generates. Many patches do only that. */
 function admissionControl({ plain }: FoundField): RuleOutcome {
   if (isDeletion(plain)) return { targets: [deletion('KubeAdmissionControlConfig', 'PodSecurity')] };
   return {
@@ -130,7 +130,7 @@ function discovery({ plain }: FoundField): RuleOutcome {
   };
 }
 
-/** The issuer is the endpoint, as it was before. */
+/** Uses the cluster endpoint as the token issuer, as Talos did before 1.14. */
 function serviceAccount(plain: unknown, root: unknown): Target {
   const endpoint = textOf(recordOf(recordOf(recordOf(root)['cluster'])['controlPlane'])['endpoint']);
   const key = { 'issuer.privateKey': pemOf(recordOf(plain)['key']) };
@@ -183,7 +183,7 @@ function authorizer(plain: unknown): Target {
   );
 }
 
-/** The generated document taints control planes; a patch takes that away. */
+/** In 1.14 the generated KubeNodeConfig taints control planes, so allowing workloads means deleting that taint. */
 function scheduling({ plain }: FoundField): RuleOutcome {
   // Do not write the taint explicitly: it would also taint workers that use the same patch.
   if (plain !== true) return { targets: [], notices: ['is dropped: control planes are tainted unless told otherwise'] };

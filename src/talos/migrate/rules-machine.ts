@@ -57,7 +57,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   noticeRule(
     '1.14',
     'machine.kubelet.extraMounts',
-    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and say everything about the kubelet in machine.kubelet, also defaultRuntimeSeccompProfileEnabled: true. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
+    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
   ),
   convertedField('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
@@ -111,7 +111,7 @@ function kernelModules(plain: unknown): readonly Target[] {
 
 function hostDnsOff({ plain }: FoundField): RuleOutcome {
   const { enabled, forwardKubeDNSToHost } = recordOf(plain);
-  const notice = 'Talos 1.13 refuses `enabled: false` unless `forwardKubeDNSToHost: false` is said as well';
+  const notice = 'Talos 1.13 refuses `enabled: false` unless `forwardKubeDNSToHost: false` is also set';
   return { targets: [], stays: true, notices: enabled === false && forwardKubeDNSToHost !== false ? [notice] : [] };
 }
 
@@ -122,12 +122,15 @@ function hostDns({ node, plain }: FoundField): RuleOutcome {
   return { targets: [target('ResolverConfig', { hostDNS: isOff ? off : node })] };
 }
 
-/** Configs that Talos generates from 1.12 on have `grubUseUKICmdline: true`; an older whole config does not. */
+/**
+ * Warns that `extraKernelArgs` conflicts with `grubUseUKICmdline: true`, which Talos generates from 1.12 on. An older full config lacks that
+ * setting, so it gets no warning.
+ */
 function kernelArguments({ root }: FoundField): RuleOutcome {
   const { install } = recordOf(recordOf(root)['machine']);
   const isTaken = isWholeConfig(root) || recordOf(install)['grubUseUKICmdline'] === false;
   const notice =
-    'Talos 1.12 and later refuses it beside `grubUseUKICmdline: true`, which its own configs say: put the arguments into the image (schematic), or write `grubUseUKICmdline: false` here';
+    'Talos 1.12 and later refuses it beside `grubUseUKICmdline: true`, which generated configs set: put the arguments into the image (schematic), or write `grubUseUKICmdline: false` here';
   return { targets: [], stays: true, notices: isTaken ? [] : [notice] };
 }
 

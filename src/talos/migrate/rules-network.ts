@@ -26,7 +26,7 @@ export const NETWORK_RULES: readonly MigrationRule[] = [
   convertedField('1.12', 'machine.features.stableHostname', ({ plain, root }) => [
     stableHostname(plain !== false, root),
   ]),
-  // The generated document says `auto: stable`, which excludes a hostname.
+  // Set `auto: off`, because the generated `auto: stable` conflicts with an explicit hostname.
   convertedField('1.12', 'machine.network.hostname', ({ node }) => [
     target('HostnameConfig', { auto: 'off', hostname: node }),
   ]),
@@ -84,7 +84,7 @@ function nameservers(node: Node): Node | PlainObject[] {
 }
 
 function staticHosts(plain: unknown): readonly Target[] {
-  // An address may have several entries, and can have one document only.
+  // Group the aliases by address, because each address can have only one StaticHostConfig.
   const names = new Map<string, readonly string[]>();
   const deleted: Target[] = [];
   for (const entry of listOf(plain)) {

@@ -9,7 +9,7 @@ export interface JsonOperation {
   readonly path: string | undefined;
   readonly from: string | undefined;
   readonly value: JsonValue;
-  /** `nil` is null in JSON: it is treated nearly like an absent value, while null in YAML is a value. */
+  /** Whether the operation has a value. A JSON null (`nil`) is treated almost as absent, whereas a YAML null counts as a value. */
   readonly given: 'value' | 'nil' | 'absent';
   /** True if parsed from JSON. Strings are then compared literally, including escapes. */
   readonly isJson: boolean;

@@ -78,7 +78,7 @@ function goTypeOf(value: GoValue): string {
     time: 'a date',
     list: 'a list',
     map: 'a map',
-    'general-map': 'a map with keys that are no texts',
+    'general-map': 'a map with non-string keys',
   }[
     value.kind === 'float' || value.kind === 'time' || value.kind === 'list' || value.kind === 'general-map'
       ? value.kind

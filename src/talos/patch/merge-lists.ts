@@ -90,7 +90,7 @@ function isSameInterface(left: GoStruct, right: GoStruct): boolean {
   return isStruct(selector) && isStruct(other) && isSameSelector(other, selector);
 }
 
-/** `physical` is compared by its address in memory: two selectors that set it are never the same. */
+/** Talos compares `physical` by pointer, so two selectors that set it never match. */
 function isSameSelector(left: GoStruct, right: GoStruct): boolean {
   if ((left.fields.get('physical') ?? null) !== null || (right.fields.get('physical') ?? null) !== null) return false;
   const keys = new Set([...left.fields.keys(), ...right.fields.keys()]);

@@ -37,7 +37,7 @@ export function mergeCustomType(type: CustomType, left: GoValue, right: GoValue,
   }
 }
 
-/** Talos copies even an empty right side, so that any patch to a document clears what it does not repeat. */
+/** Talos overwrites the value even if the patch leaves it unset, so the old value is lost unless `keepsSelectors` is on. */
 function mergeOverwriting(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (right !== null || left === null) return right;
   if (place.context.keepsSelectors) return left;
@@ -45,7 +45,7 @@ function mergeOverwriting(left: GoValue, right: GoValue, place: MergePosition): 
   return right;
 }
 
-/** Bytes and percentage are kept side by side, so that in Talos a percentage can never replace a number of bytes. */
+/** Talos merges bytes and percentage as separate fields and prefers bytes, so a percentage never replaces a byte size. */
 function mergeSize(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (typeof left !== 'object' || left?.kind !== 'size' || typeof right !== 'object' || right?.kind !== 'size')
     return right;

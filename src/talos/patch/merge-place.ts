@@ -33,7 +33,7 @@ export function rootPosition(context: MergeContext, path: readonly string[]): Me
   return { path, replaces: false, overwrites: false, context };
 }
 
-/** A value that Go's reflection cannot set: Talos' patcher gives up on it. */
+/** The error for a value that Talos' patcher cannot merge, because Go's reflection cannot set it. */
 export function notMergeable(place: MergePosition, what: string): PatchRefused {
   return new PatchRefused(
     'apply',

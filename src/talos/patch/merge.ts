@@ -55,7 +55,7 @@ export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, p
   return { kind: 'struct', fields: typed, ...(unknown.size > 0 && { unknown }) };
 }
 
-/** As in unknown kinds, maps merge by key and everything else is replaced. */
+/** Merges unknown fields: maps merge by key, and other values are replaced. */
 function mergeUnknown(left: GoMap['entries'], right: GoMap['entries']): GoMap['entries'] {
   const merged = new Map(left);
   for (const [key, value] of right) {
@@ -125,7 +125,7 @@ function mergeMap(element: TypeRef, left: GoValue, right: GoValue, place: MergeP
   return { kind: 'map', entries };
 }
 
-/** Arguments of components: each named one is replaced whole. */
+/** Merges component arguments. An argument in the patch replaces the one with the same name. */
 function mergeArguments(left: GoValue, right: GoValue): GoValue {
   if (!isMap(right) || right.entries.size === 0) return left;
   const before: GoMap = isMap(left) ? left : { kind: 'map', entries: new Map() };

@@ -37,7 +37,7 @@ export class QuietTypes {
   }
 }
 
-/** Types that `mergeOwn` refuses for any values. */
+/** True for types that `mergeCustomType` rejects regardless of their values. */
 function isRefused(name: string, shape: TypeShape, minor: TalosMinor): boolean {
   switch (name.slice(name.indexOf('.') + 1)) {
     case 'InstallDiskSizeMatcher':

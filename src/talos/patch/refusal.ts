@@ -18,7 +18,7 @@ export class PatchRefused extends IchorError {
   }
 }
 
-/** Runs a step; what it throws becomes a refusal at the stage, unless it already is one. */
+/** Runs a step, and wraps any error in a `PatchRefused` for this stage unless it already is one. */
 export function atStage<Result>(stage: PatchStage, what: string, step: () => Result): Result {
   try {
     return step();

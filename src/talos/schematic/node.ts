@@ -69,7 +69,7 @@ function numberOf(value: number): Resolved {
 
 function malformed(why: string, line = 0): IchorError {
   return new IchorError('invalid-input', `the YAML text${line > 0 ? ` (line ${line})` : ''} ${why}`, {
-    hint: 'It must be YAML that Talos and its Image Factory read in the same way as everybody else.',
+    hint: 'Use simple YAML, which Talos, the Image Factory and other parsers all read alike.',
   });
 }
 

@@ -40,7 +40,7 @@ export interface SchematicMeta {
 }
 
 export interface SchematicSecureBoot {
-  /** The factory takes any text here and fails when it builds an image of it. */
+  /** The factory accepts any string here. An invalid value fails only when an image is built. */
   readonly enrollKeys?: string | undefined;
   readonly includeWellKnownCertificates?: boolean | undefined;
 }
@@ -99,7 +99,10 @@ function canonicalTree(root: SchematicNode): Emittable {
   checkKeys(root, ['owner', 'overlay', 'customization'], 'the schematic');
   const owner = textOf(field(root, 'owner'), 'owner');
   if (owner !== '')
-    throw refused('names an owner, which only the enterprise edition of the factory takes', field(root, 'owner')?.line);
+    throw refused(
+      'names an owner, which only the enterprise edition of the factory accepts',
+      field(root, 'owner')?.line,
+    );
   const overlay = overlayPairs(field(root, 'overlay'));
   return map([
     ...pair('overlay', map(overlay), overlay.length > 0),
@@ -314,7 +317,7 @@ function numberOf(node: SchematicNode | undefined, place: string, max: bigint): 
   return value;
 }
 
-/** go-yaml takes `10.0` for a whole number, and refuses `10.5`. */
+/** go-yaml accepts `10.0` as an integer, but rejects `10.5`. */
 function wholeNumber(resolved: Resolved): bigint {
   if (resolved.kind === 'int') return resolved.value;
   return resolved.kind === 'float' && Number.isInteger(resolved.value) ? BigInt(resolved.value) : -1n;
@@ -331,7 +334,7 @@ function flagOf(node: SchematicNode | undefined): boolean {
     if (FALSE_WORDS.test(node.text)) return false;
   }
   if (node.kind !== 'scalar' || node.resolved.kind !== 'bool')
-    throw refused(`has ${describe(node)} where true or false is wanted`, node.line);
+    throw refused(`has ${describe(node)} where true or false is expected`, node.line);
   return node.resolved.value;
 }
 

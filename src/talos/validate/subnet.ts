@@ -6,7 +6,7 @@ export interface Subnet {
   readonly address: bigint;
   /** Length of the prefix. */
   readonly bits: number;
-  /** 32 or 128. */
+  /** The address length in bits: 32 or 128. */
   readonly width: number;
 }
 

@@ -92,7 +92,7 @@ test('a selector says what is wrong with it in words', () => {
   expect(said('disk.transport == "nvme" && !system_disk')).toBeUndefined();
   expect(said('disk.size > 100')).toContain('write whole numbers that are compared with sizes as 10u');
   expect(said('disk.sise > 100u')).toContain('there is no field "sise" in DiskSpec');
-  expect(said('disk.size')).toContain('it gives uint, and bool is needed');
+  expect(said('disk.size')).toContain('the result is uint, but must be bool');
 });
 
 test('messages never quote keys and certificates', () => {

@@ -50,7 +50,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   const { errors, warnings, notices } = validateDocuments(config, options);
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
   const doubts = errors
-    // The rules would report a value that was kept unparsed as missing.
+    // Drop errors about values that were kept unparsed, because the rules mistake those values for missing.
     .filter((error) => !notices.some((notice) => isSameField(error, notice)))
     .map((error): ConfigFinding => ({
       ...error,

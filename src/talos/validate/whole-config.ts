@@ -158,7 +158,7 @@ function containerDependencies(config: WholeConfig, context: RuleContext): void 
       if (!edges.has(text(other))) context.error(other, `there is no container ${quote(text(other))}`);
     }
     if (reaches(edges, name, name))
-      context.error(at(container, 'dependsOn', 'containers'), `${quote(name)} depends on itself in a circle`);
+      context.error(at(container, 'dependsOn', 'containers'), `${quote(name)} has a circular dependency`);
   }
 }
 

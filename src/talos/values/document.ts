@@ -120,7 +120,7 @@ function hintForKind(kind: string, context: ReadContext): { readonly hint?: stri
   return meant === undefined || meant === kind ? {} : { hint: `Did you mean ${meant}?` };
 }
 
-/** People who come from other tools write the operations of a JSON patch one by one. */
+/** A hint for a document that is a single JSON patch operation, a common mistake of users of other tools. */
 function hintForOperation(root: MapNode): { readonly hint?: string } {
   return entryOf(root, 'op') === undefined || entryOf(root, 'path') === undefined
     ? {}

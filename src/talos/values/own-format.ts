@@ -34,10 +34,10 @@ export function readCustomType(type: CustomType, node: YamlNode): GoValue {
   return readOwnText(name, target, type.minor);
 }
 
-/** Structs without a field that YAML could reach. */
+/** Go structs that have no fields visible to the YAML decoder. */
 const STRUCTS: ReadonlySet<string> = new Set(['Addr', 'Prefix', 'AddrPort', 'Expression', 'ByteSize', 'Size']);
 
-/** The libraries of 1.11 and 1.12 know a type's own text format for scalars only: maps and lists are read as the Go type underneath. */
+/** Reads a map or list as the underlying Go type. Talos 1.11 and 1.12 apply a type's custom parser only to scalars. */
 function readUnderlying(type: CustomType, node: Exclude<YamlNode, AliasNode | ScalarNode>): GoValue {
   const name = bareName(type);
   if (!isAtLeastMinor(type.minor, '1.13')) {
@@ -164,7 +164,7 @@ function readEnumeration(type: CustomType, node: ScalarNode): string {
 
 // --- sizes ---
 
-/** Sizes counted from the end of the disk (`-10GB`) are taken from 1.13 on. */
+/** Talos accepts negative sizes (`-10GB`, counted from the end of the disk) from 1.13 on. */
 function checkedSize(node: ScalarNode, minor: TalosMinor): string {
   const size = parseByteSize(isAtLeastMinor(minor, '1.13') ? node.text.replace(/^-/, '') : node.text);
   if (size === undefined) throw mismatch(node, 'a size such as 10GiB');

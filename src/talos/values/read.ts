@@ -145,7 +145,7 @@ function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapN
   for (const { key, value } of node.entries) {
     const isRefused = isMergeKey(key) && (value.kind !== 'alias' || isAtLeastMinor(context.minor, '1.14'));
     if (isRefused)
-      throw new IchorError('invalid-input', `line ${key.at.line}: << is not taken here; write the values out`);
+      throw new IchorError('invalid-input', `line ${key.at.line}: << is not allowed here; write the values out`);
   }
   return mergedEntries(node);
 }
@@ -176,7 +176,7 @@ function isNillable(type: TypeRef, context: ReadContext): boolean {
   return type.kind !== 'scalar' || type.name === 'bytes';
 }
 
-/** True if the type reads an unquoted `<<` as a string. For other types, 1.14 drops it (`vanishes`). */
+/** True if the type reads an unquoted `<<` as a string. For other types, Talos 1.14 drops the value (`isDroppedMergeValue`). */
 function takesText(type: TypeRef, context: ReadContext): boolean {
   if (type.kind === 'pointer') return takesText(type.of, context);
   if (type.kind === 'scalar') return type.name === 'string';

@@ -23,7 +23,7 @@ export class WrittenForms {
     // An empty struct may be the same object for several types.
     if (known !== undefined && known.type === type) return known.form;
     const form = write();
-    // Forms of values that only one node has would fill the memory for nothing.
+    // Do not cache values that only one node uses, which would waste memory.
     if (!this.#shared.has(value)) return form;
     const kept: EmittableBlock = { ...form, texts: new Map() };
     this.#forms.set(value, { type, form: kept });

@@ -7,7 +7,7 @@ export interface YamlDialect {
   readonly oldWords: 'single' | 'double';
   /** yaml.v3 does not quote `<<`. */
   readonly quotesMergeWord: boolean;
-  /** From v4 on, a text of nothing but white space with line breaks is not a block scalar. */
+  /** True if a multi-line string of only white space is quoted instead of written as a block scalar (yaml v4 and later). */
   readonly quotesBlankBlocks: boolean;
   /** The handling of a leading line break in a block scalar. yaml.v3 drops it. */
   readonly leadingBreak: 'lost' | 'hinted' | 'kept';

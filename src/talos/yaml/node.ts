@@ -17,7 +17,7 @@ export interface ScalarNode {
   readonly text: string;
   /** The scalar's resolved YAML type. Always `str` if quoted. */
   readonly resolved: Resolved;
-  /** Written without quotes and tag: YAML 1.1 readers may take it for something else. */
+  /** True if the scalar has no quotes or tag, so YAML 1.1 may resolve it to a different type. */
   readonly isPlain?: boolean;
 }
 

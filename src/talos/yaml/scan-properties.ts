@@ -79,7 +79,7 @@ function scanEscapes(cursor: Cursor): string {
   if (escapes === '') cursor.fail('an escape of a tag is not complete');
   const first = Number.parseInt(escapes.slice(1, 3), 16);
   const width = first < 0x80 ? 1 : first < 0xc0 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf8 ? 4 : 0;
-  if (width === 0 || escapes.length < width * 3) cursor.fail('an escape of a tag is no UTF-8');
+  if (width === 0 || escapes.length < width * 3) cursor.fail('an escape of a tag is not valid UTF-8');
   cursor.skip(width * 3);
   return Buffer.from(escapes.slice(0, width * 3).replaceAll('%', ''), 'hex').toString();
 }

@@ -12,7 +12,7 @@ export interface ScanRules {
   endsPlainInFlow(cursor: Cursor): boolean;
   /** True if `?` starts a key in flow context even without following white space. */
   readonly hasTightKeys: boolean;
-  /** `[:a]` holds a text; before rc.4 the colon is always a separate token. */
+  /** True if `[:a]` is a list with the string `:a`. Before yaml v4 rc.4, the colon is always a separate token. */
   readonly hasColonWords: boolean;
   /** The greatest length of a key before its colon. */
   readonly longestKey: number;

@@ -220,7 +220,7 @@ function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increme
   return { chomp: header?.[1] ?? header?.[4] ?? '', increment: Number(digit ?? 0) };
 }
 
-/** Takes empty lines and the indent of the next one; the first line that is not empty sets the indent of the block. */
+/** Consumes blank lines and indentation inside a block scalar. The first non-blank line sets the block's indent. */
 class BlockBreaks {
   readonly #cursor: Cursor;
   readonly #outer: number;

@@ -88,7 +88,7 @@ function security(document: Field, context: RuleContext): void {
   const field = at(document, 'security');
   const profile = text(at(field, 'profile')) || 'restricted';
   if (profile !== 'restricted' && profile !== 'privileged')
-    context.error(at(field, 'profile'), `the profile is restricted or privileged, not ${quote(profile)}`);
+    context.error(at(field, 'profile'), `the profile must be restricted or privileged, not ${quote(profile)}`);
   const added = items(at(field, 'capabilities', 'add'));
   const dropped = items(at(field, 'capabilities', 'drop'));
   for (const capability of added) {
@@ -116,7 +116,7 @@ function capabilityProblem(capability: string): Reason {
 function runtimeSettings(document: Field, context: RuleContext): void {
   const mode = at(document, 'network', 'mode');
   if (!['', 'none', 'host'].includes(text(mode)))
-    context.error(mode, `the network mode is none or host, not ${quote(text(mode))}`);
+    context.error(mode, `the network mode must be none or host, not ${quote(text(mode))}`);
   const memory = at(document, 'resources', 'limits', 'memory');
   if (text(memory) !== '' && parseByteSize(text(memory)) === undefined)
     context.error(memory, `${quote(text(memory))} is not a size`);
@@ -146,7 +146,7 @@ function dependsOn(document: Field, context: RuleContext): void {
     if (!NETWORK_CONDITIONS.includes(text(condition)))
       context.error(
         condition,
-        `the condition is one of ${NETWORK_CONDITIONS.join(', ')}, not ${quote(text(condition))}`,
+        `the condition must be one of ${NETWORK_CONDITIONS.join(', ')}, not ${quote(text(condition))}`,
       );
   }
   for (const other of items(at(field, 'containers'))) {

@@ -62,7 +62,7 @@ function podSubnetProblem(subnet: Subnet, mask: Field): string | undefined {
   const perNode = integer(mask) || DEFAULT_NODE_MASK[subnet.family];
   if (subnet.bits > perNode) return `is smaller than the /${perNode} that each node gets`;
   return perNode - subnet.bits > MOST_NODE_BITS
-    ? `is too large for nodes that get a /${perNode} each: at most ${MOST_NODE_BITS} bits may lie between`
+    ? `is too large for nodes that get a /${perNode} each: the prefix lengths may differ by at most ${MOST_NODE_BITS}`
     : undefined;
 }
 

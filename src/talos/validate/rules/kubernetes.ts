@@ -69,7 +69,7 @@ function proxyMode(document: Field, context: RuleContext): void {
   if (text(mode) === 'iptables' || text(mode) === 'ipvs')
     context.warning(mode, `the mode ${text(mode)} is deprecated: use nftables where it works`);
   else if (text(mode) !== '' && text(mode) !== 'nftables')
-    context.error(mode, `the mode is nftables, iptables or ipvs, not ${quote(text(mode))}`);
+    context.error(mode, `the mode must be nftables, iptables or ipvs, not ${quote(text(mode))}`);
   if (entries(at(document, 'extraArgs')).length > 0)
     context.warning(
       at(document, 'extraArgs'),
@@ -128,7 +128,7 @@ function authorizer(document: Field, context: RuleContext): void {
   named(document, context);
   const type = at(document, 'type');
   if (!AUTHORIZERS.includes(text(type)))
-    context.error(type, `the type is one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
+    context.error(type, `the type must be one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
   const webhook = at(document, 'webhook');
   const hasWebhook = entries(webhook).length > 0;
   if (text(type) === 'Webhook' && !hasWebhook) context.error(webhook, 'an authorizer of type Webhook needs webhook');

@@ -138,7 +138,7 @@ function apiServer(field: Field, context: RuleContext): void {
   for (const authorizer of items(authorizers)) {
     const type = at(authorizer, 'type');
     if (!AUTHORIZERS.includes(text(type)))
-      context.error(type, `the type is one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
+      context.error(type, `the type must be one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
     if (text(at(authorizer, 'name')) === '') context.error(at(authorizer, 'name'), 'a name is required');
   }
 }
@@ -151,7 +151,7 @@ export function cniSection(document: Field, context: RuleContext): void {
   const name = text(at(cni, 'name'));
   const urls = at(cni, 'urls');
   if (!['flannel', 'custom', 'none'].includes(name)) {
-    context.error(at(cni, 'name'), `the CNI is flannel, custom or none, not ${quote(name)}`);
+    context.error(at(cni, 'name'), `the CNI must be flannel, custom or none, not ${quote(name)}`);
     return;
   }
   if (name !== 'custom' && items(urls).length > 0) context.error(urls, `urls are for the CNI custom, not for ${name}`);

@@ -66,7 +66,7 @@ function bondRule(bond: Field, context: RuleContext): void {
   for (const [key, words] of WORDS) {
     const field = at(bond, key);
     if (text(field) !== '' && !words.includes(text(field)))
-      context.error(field, `it is one of ${words.join(', ')}, not ${quote(text(field))}`);
+      context.error(field, `the value must be one of ${words.join(', ')}, not ${quote(text(field))}`);
   }
   const interval = integer(at(bond, 'miimon'));
   for (const key of ['updelay', 'downdelay']) {
@@ -81,7 +81,7 @@ function bondRule(bond: Field, context: RuleContext): void {
   bondModeRule(bond, context);
 }
 
-/** Settings that only some modes take. */
+/** Checks bond settings that are valid only in some modes. */
 function bondModeRule(bond: Field, context: RuleContext): void {
   const word = text(at(bond, 'mode')) || 'balance-rr';
   const known = WORDS[0]?.[1] ?? [];

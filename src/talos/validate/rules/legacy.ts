@@ -75,7 +75,7 @@ function installTarget(field: Field, context: RuleContext): void {
   if (text(name) !== '')
     context.error(name, 'a disk cannot be selected by its name: use model, serial, size or busPath');
   if (!DISK_TYPES.includes(text(type)))
-    context.error(type, `the disk type is one of ${DISK_TYPES.slice(1).join(', ')}, not ${quote(text(type))}`);
+    context.error(type, `the disk type must be one of ${DISK_TYPES.slice(1).join(', ')}, not ${quote(text(type))}`);
   if (text(at(field, 'disk')) === '' && !isSet(selector)) context.error(field, 'install needs disk or diskSelector');
   const args = at(field, 'extraKernelArgs');
   if (items(args).length > 0 && isTrue(at(field, 'grubUseUKICmdline'))) {
@@ -199,7 +199,8 @@ function logging(field: Field, context: RuleContext): void {
     else if (parsed.scheme !== 'tcp' && parsed.scheme !== 'udp')
       context.error(endpoint, 'the endpoint must begin with tcp:// or udp://');
     const format = at(destination, 'format');
-    if (text(format) !== 'json_lines') context.error(format, `the format is json_lines, not ${quote(text(format))}`);
+    if (text(format) !== 'json_lines')
+      context.error(format, `the format must be json_lines, not ${quote(text(format))}`);
   }
 }
 
@@ -221,7 +222,7 @@ function remaining(document: Field, context: RuleContext): void {
   const machine = at(document, 'machine');
   const algorithm = at(machine, 'features', 'nodeAddressSortAlgorithm');
   if (!['', 'v1', 'v2'].includes(text(algorithm).toLowerCase()))
-    context.error(algorithm, `the algorithm is v1 or v2, not ${quote(text(algorithm))}`);
+    context.error(algorithm, `the algorithm must be v1 or v2, not ${quote(text(algorithm))}`);
   if (at(document, 'persist').value === false) context.error(at(document, 'persist'), '.persist must be true');
   if (entries(at(machine, 'baseRuntimeSpecOverrides')).length > 0)
     baseRuntimeSpec(at(machine, 'baseRuntimeSpecOverrides'), context);

@@ -64,12 +64,12 @@ function hostname(document: Field, context: RuleContext): void {
   const isNothing = takesOffAlone ? !isSet(auto) : mode === 'off';
   if (text(name) === '' && isNothing) {
     const hint = isSet(auto)
-      ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, taken from ${context.minor}.${AUTO_OFF_SINCE_PATCH[context.minor]} on)`
+      ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, accepted from ${context.minor}.${AUTO_OFF_SINCE_PATCH[context.minor]} on)`
       : '';
     context.error(document, `auto or hostname must be set${hint}`);
   }
   if (mode !== 'off' && text(name) !== '') context.error(name, `hostname needs auto: off, not auto: ${mode}`);
-  if (mode !== 'off' && mode !== 'stable') context.error(auto, `auto is stable or off, not ${quote(mode)}`);
+  if (mode !== 'off' && mode !== 'stable') context.error(auto, `auto must be stable or off, not ${quote(mode)}`);
   if (text(name) !== '') hostnameText(name, context);
 }
 

@@ -88,7 +88,7 @@ function externalVolume(document: Field, context: RuleContext): void {
 }
 
 const SYSTEM_VOLUMES = ['STATE', 'EPHEMERAL', 'IMAGECACHE'];
-/** Directories on EPHEMERAL until they get a partition of their own. */
+/** System volumes that are directories on EPHEMERAL unless the config gives them a partition. */
 const PROMOTABLE_VOLUMES = ['ETCD', 'CRI', 'KUBELET', 'LOG'];
 
 function systemVolume(document: Field, context: RuleContext): void {
