@@ -27,5 +27,8 @@ export interface Condition {
   readonly failure?: ClientFailure;
 }
 
-/** `name`: the certificate is the cluster's, and lacks the name. `answer`: the server has replied with an error. */
+/**
+ * Why a client call failed. `name`: the certificate is from the cluster's CA but does not list the host name. `answer`: the server replied
+ * with an error.
+ */
 export type ClientFailure = 'refused' | 'silent' | 'unresolved' | 'certificate' | 'name' | 'answer';

@@ -21,7 +21,7 @@ export interface Cause extends Fault {
   readonly severity: Severity;
   /** One sentence with the nodes and the main evidence. */
   readonly summary: string;
-  /** Absent if the cause is advisory. */
+  /** What this cause makes fail. Absent if the cause is only advisory. */
   readonly fails?: Fails;
   /** True if the fault often clears within seconds. */
   readonly mayPass?: true;
@@ -55,7 +55,7 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
     const known = roots.get(one);
     if (known !== undefined) return known;
     const candidates = found.filter((other) => other.rule.part !== one.rule.part && explains(other, one)).map(rootOf);
-    // A transition explains only the faults that are normal during it, not their further consequences.
+    // A boot or an active run explains only the faults that are normal at that time, not the consequences of those faults.
     const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
     roots.set(one, root);
     return root;
@@ -171,7 +171,7 @@ function causeOf(group: Group, following: readonly Found[]): Cause {
   };
 }
 
-/** A cause fails whatever one of its consequences fails. */
+/** Returns the strongest `fails` level among a cause and its consequences. */
 function failsOf(found: readonly Found[]): Fails | undefined {
   const all = found.filter(isError).map(({ fails, rule }) => fails ?? rule.fails);
   return all.includes('run') ? 'run' : all.find(Boolean);

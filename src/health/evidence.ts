@@ -52,7 +52,7 @@ export interface Evidence {
   readonly unread: readonly string[];
 }
 
-/** A run of any process or computer that changes the cluster now. */
+/** A run that is currently changing the cluster, from any process or computer. */
 export interface ActiveRun {
   /** The run's command, and its process and computer if known. */
   readonly holder: string;

@@ -45,7 +45,7 @@ export function describeService(port: number): string {
   return `${port} (${SERVICES[port]})`;
 }
 
-/** A busy link loses a packet now and then. */
+/** The minimum number of loss events to report, since any busy link loses an occasional packet. */
 const MIN_LOSS_EVENTS = 3;
 
 export function lossyPairs(
@@ -66,7 +66,7 @@ export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Eviden
   );
 }
 
-/** etcd tries its peers every five seconds. */
+/** How far back to search etcd's log for dial timeouts. etcd dials its peers every five seconds. */
 const DIALLED_MS = 20_000;
 
 /** The node's cluster ports that other nodes fail to connect to. */
@@ -121,7 +121,7 @@ export function isTimeout(text: string): boolean {
   return /no answer within|did not answer within|deadline ?exceeded/i.test(text);
 }
 
-/** `behind`: the running components of Kubernetes that lack the version of the file. */
+/** Compares the running Kubernetes components with the cluster file. `behind` lists those that are not at the desired version. */
 export function kubernetesVersions({ nodes }: Evidence): {
   readonly behind: readonly string[];
   readonly isMixed: boolean;

@@ -22,7 +22,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} is ${valueText(drift.present)} on the Node and ${valueText(drift.wanted)} in its config${writerText(drift)}; Talos does not change what others have set`,
-        hint: `\`${commandOf(what)} ${node.name} ${key}-\` takes it off, and Talos sets its own at once; or write the other value into the file${place}.`,
+        hint: `\`${commandOf(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
       };
     case 'not-brought':
       return {
@@ -34,7 +34,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} is in its config, but not on the Node; Talos writes it within seconds, unless something blocks it`,
-        hint: 'If this persists, one label or taint that a kubelet may not set is blocking all of them. `ichor check` names it.',
+        hint: 'If this persists, one label or taint that a kubelet may not set is blocking all the others. `ichor check` shows which one.',
       };
     case 'by-hand':
       return {

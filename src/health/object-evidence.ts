@@ -14,7 +14,7 @@ export interface ObjectReadings {
   readonly settledMs: number;
   /** The Leases of the kubelets, the scheduler and the controller manager. */
   readonly leases: readonly { readonly name: string; readonly holder: string; readonly ageMs: number }[];
-  /** Work that nobody has picked up. */
+  /** Objects that the scheduler or the controller manager has not processed yet. */
   readonly backlog: readonly { readonly component: string; readonly object: string; readonly ageMs: number }[];
   readonly disabledControllers: readonly string[];
   readonly deletions: readonly Deletion[];

@@ -5,14 +5,14 @@ import { nodeNamed } from './search.ts';
 
 /** How long a new pod may take to become ready. */
 export const STARTING_MS = 120_000;
-/** A working controller has acted within this time, and a kubelet has renewed its Lease twice. */
+/** Work is overdue after this long. By then a healthy controller has acted, and a kubelet has renewed its Lease twice. */
 export const OVERDUE_MS = 25_000;
 /** How long clients need to reconnect and elect leaders after a control plane restart. */
 export const SETTLING_MS = 60_000;
 
 export const DNS_SERVICE = 'kube-system/kube-dns';
 
-/** Tests `NAMESPACE/NAME`, with or without a kind before it. */
+/** True if a `NAMESPACE/NAME`, optionally preceded by a kind, is in a `*-system` namespace. */
 export function isSystem(name: string): boolean {
   return name.includes('-system/');
 }

@@ -42,12 +42,15 @@ export const PARTS = [
 
 export type Part = (typeof PARTS)[number];
 
-/** The program that prints a text. A test searches that program for the text, except for `other` (the kernel, add-ons, Proxmox VE). */
+/**
+ * The program that prints an error text. A test verifies that the program contains the text, except for `other` (the kernel, add-ons, Proxmox
+ * VE).
+ */
 export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
 
 export type Severity = 'error' | 'warning';
 
-/** The commands that an error fails besides `ichor doctor`. `run` includes `status`. */
+/** What fails on this error, besides `ichor doctor`. `status`: `ichor status` fails. `run`: both a run and `ichor status` fail. */
 export type Fails = 'status' | 'run';
 
 /** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
@@ -57,13 +60,16 @@ export interface Rule {
   /** Stable, kebab-case, and equal to the rule's file name. */
   readonly id: string;
   readonly part: Part;
-  /** The components whose faults can explain this one. A rule that follows its own component is a fallback, replaced by any more specific rule. */
+  /**
+   * The components whose faults can cause this fault. Listing the rule's own component makes the rule a fallback: it is dropped if a more
+   * specific rule for that component also finds an error.
+   */
   readonly follows?: readonly Part[];
   /** The evidence sources that the rule requires; it may use others too. Absent if the rule has no `find`. */
   readonly reads?: readonly Source[];
   /** Absent for an advisory rule, which fails no run and blocks no repair. */
   readonly fails?: Fails;
-  /** The transitions that explain the fault while they last. */
+  /** The phases (boot, Ichor run) during which this fault is expected. */
   readonly normalDuring?: readonly Transition[];
   /** The health checks that report the same fault, so that a view can list only the rule. */
   readonly restates?: readonly string[];
@@ -110,7 +116,7 @@ export interface Detection {
 export function matcherOf({ texts = {} }: Rule): Matches {
   const patterns = Object.values(texts).flatMap((all) => all.map((text) => piecesOf(text.toLowerCase())));
   return (text) => {
-    // Logs quote errors with escapes.
+    // Strip backslashes, because logs escape the errors that they quote.
     const plain = text.toLowerCase().replaceAll('\\', '');
     return patterns.some((pieces) => hasInOrder(plain, pieces));
   };

@@ -56,7 +56,7 @@ export function nodeAt({ nodes }: Evidence, ip: string): NodeEvidence | undefine
   return nodes.find((node) => isUp(node) && ipsOf(node).includes(ip));
 }
 
-/** The file's name for a Node of Kubernetes. */
+/** Maps a Kubernetes Node name to the node's name in the cluster file. */
 export function nodeNamed({ nodes }: Evidence, name: string): string {
   return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
 }
@@ -89,7 +89,10 @@ export const inKernelLog: Finder = onNodes((node, _, matches) => ({
   evidence: lastQuotedLines(logOf(node, 'kernel', Infinity).filter(matches)),
 }));
 
-/** Talos gives a pull up after 20 minutes, and the service fails with its error. */
+/**
+ * True for a failed image pull. Includes failed services, because Talos abandons a pull after 20 minutes and fails the service with the pull
+ * error.
+ */
 function isPull({ kind, message }: NodeProblem): boolean {
   return kind === 'pull' || (kind === 'service-failed' && /failed to (pull|resolve)/.test(message));
 }

@@ -1,4 +1,4 @@
-/** The sources of evidence. A rule names those that it needs, and runs wherever they were read. */
+/** The sources of evidence. Each rule lists the sources that it needs, and runs only if all of them were read. */
 
 /** `status`, `watch`, the web view and the end of a run read these. They add a few calls to an observation. */
 export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-workloads', 'upkeep'] as const;

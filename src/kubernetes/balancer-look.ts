@@ -21,7 +21,7 @@ export interface BalancerReport {
 }
 
 const API_SERVER_PORT = 6443;
-/** With three randomly chosen backends, about one check in 6,000 misses one. */
+/** Rounds of test connections. If the balancer picks among three backends at random, about one check in 6,000 misses a backend. */
 const ROUNDS = 4;
 const SHOWN_NAMES = 3;
 
@@ -96,4 +96,5 @@ export function balancerProblems({
   ];
 }
 
-export const BALANCER_HINT = '`ichor export balancer` writes its config with the backends of the file.';
+export const BALANCER_HINT =
+  '`ichor export balancer` writes a load balancer config for the control planes in the cluster file.';

@@ -21,8 +21,8 @@ export interface ManifestStatus {
   readonly image?: string;
   readonly wantedImage?: string;
   /**
-   * Talos up to 1.12 created the object without server-side apply. Until its fields are taken over, none can be dropped and `same` is
-   * unreliable.
+   * True if Talos (up to 1.12) created the object without server-side apply. Until field ownership is migrated, an apply cannot remove fields,
+   * and the state `same` is unreliable.
    */
   readonly isCreated?: true;
   /** Why the object is not ready. */
@@ -166,7 +166,8 @@ async function compare(
   const images = { ...named('image', imageOf(live)), ...named('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
-  // Users mark an object before Helm or Argo CD adopts it, so trust the mark unless a rendered chart put it into Talos' manifest.
+  // Users add ownership labels before Helm or Argo CD adopts an object, so the labels alone count. The exception is a rendered chart in Talos'
+  // manifest, which already carries such labels.
   const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
   const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
   if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };

@@ -66,7 +66,7 @@ function decode(secret: LiveObject): HelmRelease {
   };
 }
 
-/** Helm's own base64 lies inside the base64 of the Secret. */
+/** Decodes a release record, which is gzipped and base64-encoded twice: by Helm, and as Secret data. */
 function unpack(secret: LiveObject): Fields {
   try {
     const packed = Buffer.from(text(map(secret, 'data'), 'release') ?? '', 'base64').toString();
@@ -74,7 +74,7 @@ function unpack(secret: LiveObject): Fields {
   } catch {
     const { namespace, name } = secret.metadata;
     throw new IchorError('failed', `the Secret ${namespace}/${name} is not a readable Helm release`, {
-      hint: 'Helm cannot use it either. Delete it, or restore it from a backup.',
+      hint: 'Helm cannot read the release either. Delete the Secret, or restore it from a backup.',
     });
   }
 }

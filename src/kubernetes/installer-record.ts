@@ -6,7 +6,7 @@ import { RECORDS } from './records.ts';
 export interface InstallerRecord {
   /** Absent after a rollback. */
   readonly image?: string | undefined;
-  /** The record is void for a node that runs another version, or that was installed again. */
+  /** The Talos version. The record is invalid if the node runs another version or was reinstalled. */
   readonly talos: string;
   readonly machineId?: string | undefined;
   /** The boot in which the image was written. Removed once a run has seen the node boot the upgrade. */
@@ -26,7 +26,7 @@ export function installerRecordOf(annotations: Readonly<Record<string, string>>)
   }
 }
 
-/** Without a record the annotation is removed. */
+/** Writes the record to the Node, or removes the annotation if `value` is undefined. */
 export async function writeInstallerRecord(
   objects: ObjectServer,
   name: string,

@@ -18,7 +18,7 @@ export async function readKeptSecrets(
     const own = (secrets ?? []).filter((secret) => matches(pattern, placeOf(secret)));
     if (own.length === 0)
       throw new IchorError('not-found', `the cluster has no Secret ${pattern}, and nothing was saved`, {
-        hint: 'Name it NAMESPACE/NAME under `keep.secrets`; `kubectl get secrets -A` lists them.',
+        hint: 'Write each entry of `keep.secrets` as NAMESPACE/NAME. `kubectl get secrets -A` lists all Secrets.',
       });
     for (const secret of own) found.set(placeOf(secret), secret);
   }

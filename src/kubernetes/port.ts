@@ -6,7 +6,7 @@
 export const KUBERNETES_API_PORT = 6443;
 
 export interface KubernetesTarget {
-  /** The name that the server's certificate is checked against. The socket that is dialled may be another one. */
+  /** The host name that the server's certificate must match. The dialer may connect to a different address. */
   readonly host: string;
   readonly port: number;
 }

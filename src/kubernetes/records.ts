@@ -71,14 +71,14 @@ export const RECORDS = {
     name: 'ichor.dev/cordoned-by',
     on: 'Node',
     version: 1,
-    holds: 'the run that has cordoned it',
+    holds: 'the run that cordoned the Node',
     removed: BY_THE_RUN,
   },
   gatesDue: {
     name: 'ichor.dev/gates-due',
     on: 'Node',
     version: 1,
-    holds: 'that the gates have not passed since it was down',
+    holds: 'a marker that the gates have not passed since the node was down',
     removed: BY_THE_RUN,
   },
   commandsDue: {
@@ -92,14 +92,14 @@ export const RECORDS = {
     name: 'ichor.dev/moves-from',
     on: 'Node',
     version: 1,
-    holds: 'its address and boot before a move',
+    holds: 'the address and boot id of the node before an address change',
     removed: BY_THE_RUN,
   },
   installer: {
     name: 'ichor.dev/installer',
     on: 'Node',
     version: 1,
-    holds: 'the installer of its system, once it has had a custom one',
+    holds: 'the installer image, if the node has ever used a custom installer',
     removed: 'with the Node',
   },
   ownedTaints: {
@@ -107,7 +107,7 @@ export const RECORDS = {
     on: 'Node',
     version: 1,
     holds: 'the keys of the taints that came from the file',
-    removed: 'with the last of them',
+    removed: 'with the last such taint',
   },
   restartedFor: {
     name: 'ichor.dev/restarted-for',
@@ -120,7 +120,7 @@ export const RECORDS = {
     name: 'ichor.dev/suspended-budget',
     on: 'PodDisruptionBudget',
     version: 1,
-    holds: 'its terms before it was suspended',
+    holds: 'the original limits of the budget',
     removed: BY_THE_RUN,
   },
   suspendedBy: {
@@ -134,7 +134,7 @@ export const RECORDS = {
     name: 'ichor.dev/paused-sync',
     on: 'objects of Argo CD and Flux',
     version: 1,
-    holds: 'how it synced before it was paused',
+    holds: 'the sync setting from before the pause',
     removed: BY_THE_RUN,
   },
   pausedBy: {

@@ -11,10 +11,7 @@ const KINDS = { DaemonSet: 'daemonsets', Deployment: 'deployments', StatefulSet:
 export const TIERS = ['network', 'system', 'others'] as const;
 export type Tier = (typeof TIERS)[number];
 
-/**
- * Restarts each workload of the tier once for this `mark`, however often it is called. Resolves with those that have not rolled out yet,
- * as `kube-system/coredns`.
- */
+/** Restarts each workload of the tier at most once per `mark`. Returns the workloads that are still rolling out, such as `kube-system/coredns`. */
 export async function restartTier(
   objects: ObjectServer,
   { tier, mark }: { readonly tier: Tier; readonly mark: string },
@@ -40,7 +37,10 @@ export async function restartTier(
   return late;
 }
 
-/** Running pods with a token that no rollout has replaced: those without an owner, of operators, of Jobs, or with the strategy OnDelete. */
+/**
+ * Lists running pods that have a service account token and were not restarted: bare pods, operator and Job pods, and pods with the OnDelete
+ * strategy.
+ */
 export async function podsNotRestarted(
   objects: ObjectServer,
   mark: string,

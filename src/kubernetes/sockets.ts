@@ -18,7 +18,7 @@ export interface SocketConnectorOptions {
 }
 
 const SOCKETS = 4;
-/** Less than the deadline of a call, so that its error names the proxy. */
+/** The proxy tunnel timeout. Shorter than the call timeout, so that the error names the proxy. */
 const TUNNEL_MS = 4_000;
 
 export function createSocketKubernetesConnector(options: SocketConnectorOptions): KubernetesConnector {
@@ -52,7 +52,7 @@ export function openSockets(
   const turns = new SocketTurns();
   return {
     async send({ method, path, body, contentType = 'application/json' }, signal, onProgress) {
-      // A simulated VIP moves to another socket, while connections to the old one stay open.
+      // Resolve the address on every call: a simulated VIP can move while connections to its old holder stay open.
       const client = clientFor(dial());
       const headers = {
         ...credentials.headers,

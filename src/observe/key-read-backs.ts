@@ -5,11 +5,11 @@
 import type { FactName } from './facts/observation.ts';
 import type { READ_BACKS } from './read-back/compare.ts';
 
-/** A comparison of `compare.ts`, a fact of a node that a planner compares, or a part of the observation of the cluster. */
+/** The name of a comparison in `compare.ts`, a node fact that a planner compares, or a cluster-wide field of the observation. */
 export type Evidence = keyof typeof READ_BACKS | FactName | 'platform' | 'missingObjects';
 
 export interface KeyReadBack {
-  /** Names as in the reference, with spaces between them. `power.*` stands for that key and all below it that have no entry of their own. */
+  /** Space-separated key names, as in the reference. `power.*` covers that key and any nested keys without their own entry. */
   readonly keys: string;
   /** Empty if no live fact exists. */
   readonly evidence: readonly Evidence[];
@@ -64,7 +64,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'Options such as the mode of a bond.',
   ),
   entry(`${LINKS}.dhcp`, ['dhcp'], 'The DHCP client of the link.'),
-  entry(`network.vip ${LINKS}.vip`, ['vip'], 'Each control plane stands for the address, on a link that exists.'),
+  entry(`network.vip ${LINKS}.vip`, ['vip'], 'Each control plane is a candidate for the VIP, on a link that exists.'),
   entry('network.nameservers network.searchDomains nodes.NAME.nameservers', ['resolvers'], 'The resolver in use.'),
   entry('network.timeservers nodes.NAME.timeservers', ['timeServers'], 'The time servers in use.'),
   entry('nodes.NAME.hostname', ['hostname'], 'The hostname.'),
@@ -151,23 +151,27 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'Unavailable and ephemeral secrets, CRD schemas, and fields that somebody has added.',
   ),
 
-  entry('install.wipe proxmox.source proxmox.isoStorage', [], 'Only the install reads it, and it leaves no trace.'),
+  entry(
+    'install.wipe proxmox.source proxmox.isoStorage',
+    [],
+    'These keys are used only during the install, and leave no trace.',
+  ),
   entry(
     'proxmox.pool proxmox.storage',
     [],
-    'It says where a new VM or disk is created. Either may be moved afterwards.',
+    'These keys say where a new VM or disk is created. Either may be moved afterwards.',
   ),
   entry('image.factory', [], 'Every factory builds the same system from a schematic.'),
   entry('boot.*', [], "Talos cannot read the firmware's boot order or a medium that it has not booted."),
   entry(
     'extends ichor literal network image proxmox classes classes.NAME.extends nodes nodes.NAME.class',
     [],
-    'It only arranges other keys, which have their own entries.',
+    'These keys only group other keys, which have their own entries.',
   ),
   entry(
     `endpoint.outside nodes.NAME.dnsName accept.* limits.* gates.* keep.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
     [],
-    'It tells Ichor how to work, and sets nothing in the cluster.',
+    'These keys configure Ichor itself, and set nothing in the cluster.',
   ),
 ];
 

@@ -45,7 +45,7 @@ test('an image that is evicted while it is pulled is told, with what the disk ha
     state: 'failed',
     message:
       'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, begun 3 times: an image is stored twice until it is unpacked; ' +
-      'EPHEMERAL has 30.1 GB (28.0 GiB), enough for one of 11.7 GB (10.9 GiB). Give the node a larger disk, or enlarge EPHEMERAL',
+      'EPHEMERAL has 30.1 GB (28.0 GiB), enough for an image of 11.7 GB (10.9 GiB). Give the node a larger disk, or enlarge EPHEMERAL',
   });
   expect(during?.evidence).toEqual([
     expect.stringMatching(/^w-1: Pulling image "ghcr.io\/home\/rocm:7", 3 times, last at 2/),
@@ -81,7 +81,7 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     expect(during).toMatchObject({
       state: 'failed',
       message:
-        'w-1 has DiskPressure, and Longhorn uses none of its disks: let its kubelet clear unused images in time ' +
+        'w-1 has DiskPressure, and Longhorn uses none of its disks: make the kubelet remove unused images earlier ' +
         '(imageGCHighThresholdPercent: 70, imageGCLowThresholdPercent: 55), and check what else fills /var',
     });
     expect(during?.evidence.slice(-3)).toEqual([

@@ -76,7 +76,7 @@ describe('one node with a volume for pods', () => {
     expect(full.code).toBe(3);
     expect(full.stdout).toMatch(/rtl8125b-2\.fw: extension realtek-firmware has it/);
     expect(full.stdout).toMatch(
-      /✗ no node runs out of disk: cp-1 has DiskPressure: let its kubelet clear unused images in time \(imageGCHighThresholdPercent: 70/,
+      /✗ no node runs out of disk: cp-1 has DiskPressure: make the kubelet remove unused images earlier \(imageGCHighThresholdPercent: 70/,
     );
     expect(healed.stdout).toContain('✓ no node runs out of disk: 1 of 1 nodes');
   });

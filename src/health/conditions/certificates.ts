@@ -38,7 +38,7 @@ export const certificates: HealthCheck = {
     }),
 };
 
-/** Neither approved nor denied. */
+/** True for a kubelet serving certificate request that is neither approved nor denied. */
 function isUnsigned(request: LiveObject): boolean {
   return (
     text(map(request, 'spec'), 'signerName') === 'kubernetes.io/kubelet-serving' &&

@@ -60,7 +60,7 @@ test('a container that crashes pulls its image again and again as well: it is no
   ];
 
   expect((await judge([DISK, ...crashing])).message).toMatch(
-    /^w-1 evicted within the last hour: let its kubelet clear/,
+    /^w-1 evicted within the last hour: make the kubelet remove/,
   );
 });
 

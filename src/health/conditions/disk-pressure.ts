@@ -110,11 +110,11 @@ function remedyOf({ pull, ephemeralBytes }: FullNode): string {
     const room =
       ephemeralBytes === undefined
         ? ''
-        : `; EPHEMERAL has ${bothUnits(ephemeralBytes)}, enough for one of ${bothUnits(imageRoom(ephemeralBytes).largestImageBytes)}`;
+        : `; EPHEMERAL has ${bothUnits(ephemeralBytes)}, enough for an image of ${bothUnits(imageRoom(ephemeralBytes).largestImageBytes)}`;
     return `an image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
   }
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
-  return `let its kubelet clear unused images in time (${thresholds.join(', ')}), and check what else fills /var`;
+  return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var`;
 }
 
 function chainOf({ node, evictions, pull, longhorn }: FullNode): readonly string[] {
@@ -139,7 +139,7 @@ function timesOf({ count, at }: KubernetesEvent): string {
   return `${plural(count, 'once', `${count} times`)}, last at ${at}`;
 }
 
-/** `Pulling image "ghcr.io/…"` */
+/** Extracts the image from an event message such as `Pulling image "ghcr.io/…"`. */
 function imageOf({ message }: KubernetesEvent): string {
   return /"([^"]+)"/.exec(message)?.[1] ?? 'an image';
 }

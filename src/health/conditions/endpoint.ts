@@ -25,7 +25,7 @@ export const endpoint: HealthCheck = {
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
       if (isVip && holders.length === 0)
         return waiting(
-          `no control plane has the VIP ${host}: it comes with ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
+          `no control plane has the VIP ${host}: the VIP depends on ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
           evidence,
         );
       if (holders.length > 1)

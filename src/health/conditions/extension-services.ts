@@ -47,6 +47,6 @@ function problemOf({ id, state, message }: ServiceInfo, owner: string | undefine
     return `extension ${name} installed, not configured: no ExtensionServiceConfig ${document}, and the boot does not end without it`;
   }
   if (message.includes('org.qemu.guest_agent'))
-    return `extension ${name} installed, and the virtual machine has no device for it: switch its guest agent on`;
+    return `extension ${name} is installed, but the VM has no guest agent device: enable the guest agent in the VM settings`;
   return `${id} is ${state}: ${message}`;
 }

@@ -37,7 +37,7 @@ export const storage: HealthCheck = {
         );
       if (defaults.length > 1)
         return waiting(
-          `${defaults.join(' and ')} are both the default: claims without a class take the newest`,
+          `${defaults.join(' and ')} are both the default: claims without a class use the newest default class`,
           evidence,
         );
       return succeeded(

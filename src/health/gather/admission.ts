@@ -9,7 +9,7 @@ import { warningOf, type KubernetesSource } from './kubernetes.ts';
 import { conditionOf, nameOf, titleOf } from './object-fields.ts';
 
 const MAX_DRY_RUNS = 30;
-/** A webhook may take 30 seconds to time out, and only then does the API server name it. */
+/** The dry-run timeout. It outlasts a webhook's 30 s timeout, after which the API server's error names the webhook. */
 const DRY_RUN_MS = 33_000;
 const SAMPLE = { name: 'ichor-dry-run', namespace: 'default' };
 const SAMPLES: readonly Manifest[] = [
@@ -34,7 +34,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
       failures.findLast((event) => event.object === object)?.message;
     return message === undefined ? [] : [{ object, message, by: 'controller' }];
   });
-  // A StatefulSet's template is not a valid pod without its claims.
+  // Skip StatefulSets, whose pod templates are invalid without their volume claims.
   const candidates = workloads.filter(
     (one) => one.kind !== 'StatefulSet' && !reported.some(({ object }) => object === titleOf(one)),
   );
@@ -122,7 +122,10 @@ const WORKLOAD_NEEDS: Readonly<Record<string, readonly string[]>> = {
   'kube-system/kube-flannel': ['list nodes'],
 };
 
-/** An open watch outlives its permission, so a component's log may not show the loss for minutes. */
+/**
+ * Checks system components' permissions with access reviews. Logs can lag by minutes, because an open watch keeps working after its permission
+ * is revoked.
+ */
 export async function readDenials({ list, session, signal }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const ofWorkloads = (await list('deployments', 'daemonsets')).map((workload) => {
     const account = textAt(workload, 'spec', 'template', 'spec', 'serviceAccountName') ?? 'default';

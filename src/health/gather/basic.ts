@@ -112,7 +112,7 @@ function baseNodeEvidence(
   };
 }
 
-/** Only the facts that the table of `ichor status` shows. */
+/** Describes which facts in the `ichor status` table the node failed to report. */
 function unreportedBy({ reached, facts }: NodeObservation): readonly string[] {
   if (reached.kind !== 'secure') return [];
   const shown = {

@@ -7,9 +7,9 @@ import { lossesIn, neighbours, silentNeighbours, stuckThroughout, tcpCounter } f
 
 type Source = NodeReading & { readonly clock: Clock };
 
-/** The second SYN goes out after a second, and the kernel gives up on a neighbour after three. */
+/** The initial samples span three seconds: a SYN is resent after one second, and the kernel gives up on a neighbour after three. */
 const FIRST = { count: 3, gapMs: 1_500 };
-/** A lost packet is sent again after 200 ms, so only close samples show it. They are taken if the first ones saw a retransmission. */
+/** Rapid samples, taken if the initial ones showed retransmissions. A lost packet is resent after 200 ms, so slower sampling would miss it. */
 const CLOSE = { count: 30, gapMs: 200 };
 
 /** The DNS query also triggers ARP for the gateway, so the ARP table is read last. */

@@ -63,7 +63,7 @@ export async function readBacklog({ list, now }: KubernetesSource): Promise<Part
 export async function readDeletions({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const objects = await list('namespaces', 'nodes', 'services', 'deployments', 'daemonsets', 'statefulsets', 'pods');
   const dueAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'deletionTimestamp');
-  // A pod's owner and namespace wait for the pod's grace period.
+  // Ignore other deletions in a namespace while a pod there is in its grace period, since owners and namespaces wait for their pods.
   const waitsForPods = new Set(objects.filter((one) => dueAt(one) > now).map(({ metadata }) => metadata.namespace));
   const deletions = objects
     .filter(

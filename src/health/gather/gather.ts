@@ -121,7 +121,7 @@ async function gatherProbe({
   const server = sessions.kubernetes()?.objects;
   if (probe === undefined || server === undefined) return undefined;
   const nodes = basics.nodes.flatMap((node) => {
-    // A Node stays Ready for a while after its kubelet has stopped.
+    // Check the kubelet too, since a Node stays Ready for a while after its kubelet stops.
     const hasKubelet = serviceOf(node, 'kubelet')?.health === 'healthy';
     if (hasKubelet && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
     onUnread(node.name)('probe', 'the node is not ready');

@@ -35,7 +35,10 @@ export function notable(source: string, lines: readonly LogLine[]): readonly Log
 }
 
 const CONTROLLER = /controller (starting|failed)\b.*"controller": ?"([^"]+)"/;
-/** A controller that still has its fault fails again within this time of its restart, unless it waits for a timeout. */
+/**
+ * A restarted controller counts as recovered after this long. If the fault persists, the controller fails again sooner, unless it is waiting
+ * on a timeout.
+ */
 const RETRY_MS = 5_000;
 
 /** Drops the failures of Talos' controllers that have restarted since, and have not failed again. */

@@ -29,7 +29,7 @@ const IN_MAINTENANCE: Readers<NodeSource> = {
 
 const READERS: Readers<NodeSource> = {
   ...IN_MAINTENANCE,
-  // Talos fails a read with "buffer overrun" when its ring buffer wraps meanwhile.
+  // Retry once: Talos fails with "buffer overrun" if its ring buffer wraps during the read.
   logs: (source) => readLogs(source).catch(() => readLogs(source)),
   'name servers': readResolvers,
   connections: readConnections,
@@ -57,7 +57,7 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   // A container has no kernel of its own.
   const all = isContainer ? streams : [...streams, ['kernel', session.dmesg({}, options)] as const];
   const logs = await Promise.all(all.map(async ([id, stream]) => [id, timed(await linesOf(stream))] as const));
-  // machined has just logged the doctor's own calls.
+  // Take the node's current time from the last API call in machined's log, which the doctor has just made.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   return {
     logs: Object.fromEntries(logs.map(([id, lines]) => [id, notable(id, withoutRecovered(lines, now))])),

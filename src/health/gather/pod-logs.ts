@@ -25,7 +25,7 @@ export async function readPodLog(
   const logs = await Promise.all(
     containers.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: TAIL_LINES })),
   );
-  // The runtime writes time and stream before each line.
+  // Strip the timestamp and stream name that the container runtime puts before each line.
   return logs
     .flatMap(timed)
     .map(({ at, text }) => ({ at, text: text.replace(/^\S+ std(out|err) [FP] ?/, '') }))

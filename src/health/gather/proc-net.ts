@@ -52,7 +52,7 @@ function historiesOf(tables: readonly string[]): readonly (readonly [Socket, ...
   return [...groupBy(sockets, ({ local, remote }) => `${local} ${remote}`).values()];
 }
 
-/** A window starts at ten packets, and only a loss takes it below four. */
+/** A TCP congestion window starts at ten packets, and drops below four only after packet loss. */
 const SMALL_WINDOW = 4;
 
 function isWorse(one: Socket, other: Socket): boolean {

@@ -80,7 +80,10 @@ function serviceOf(
   };
 }
 
-/** Policies add up: a direction is closed if some policy isolates the pod, and none of them has a rule that could open it. */
+/**
+ * Finds NetworkPolicies that block CoreDNS. Policies are additive: a direction is blocked if one policy isolates the pod and no policy has a
+ * rule that could allow the traffic.
+ */
 export async function readDnsPolicies({ list }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const [policies, pods] = await Promise.all([list('networkpolicies'), list('pods')]);
   const dns = pods.find((pod) => nameOf(pod).startsWith('kube-system/coredns-'));
@@ -105,7 +108,7 @@ function admitsQueries(rule: unknown): boolean {
 export async function readDnsZones({ session, signal }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const map = await session.configMap({ namespace: 'kube-system', name: 'coredns' }, { signal });
   const corefile = map?.data['Corefile']?.replaceAll(/#.*/g, '');
-  // The plugin may come from another file, or take its zones from a variable or from its server block.
+  // Give up if the zones cannot be determined: the `kubernetes` plugin may be imported, or get its zones from a variable or its server block.
   if (corefile === undefined || /\bimport\s|\{\$|\bkubernetes[ \t]*[{\n]/.test(corefile)) return {};
   const zones = [...corefile.matchAll(/(?:^|\{)\s*kubernetes ([^{}\n]+)/gm)].flatMap(([, all = '']) =>
     all.trim().split(/\s+/),

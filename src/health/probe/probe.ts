@@ -68,7 +68,10 @@ async function test(probe: Probe, objects: ProbeObjects): Promise<readonly Probe
 
 const MAX_PEERS = 6;
 
-/** The node itself, and others spread over the list. Each node is called as often as it calls, so the work grows linearly. */
+/**
+ * The nodes that one node tests: itself, and a few others spread evenly over the list. Every node gets the same load, and the total work grows
+ * linearly.
+ */
 export function peersOf<T>(all: readonly T[], index: number): readonly T[] {
   const length = Math.min(all.length, MAX_PEERS);
   const offsets = Array.from({ length }, (_, step) => (step < 2 ? step : Math.floor((step * all.length) / length)));
@@ -125,7 +128,10 @@ function hasGivenUp(pod: LiveObject): boolean {
   );
 }
 
-/** Without a warning from the kubelet, the image may only be slow to arrive. */
+/**
+ * The result for a probe pod that did not run. A starting pod without a warning event is `untested` rather than `stuck`, since its image pull
+ * may just be slow.
+ */
 function notRun(pod: LiveObject, events: readonly LiveObject[]): ProbeResult {
   const warning = events.findLast((event) => textAt(event, 'involvedObject', 'name') === pod.metadata.name);
   const messages = [pod['status'], stateOf(pod, 'terminated'), stateOf(pod, 'waiting'), warning].map((part) =>

@@ -15,7 +15,7 @@ export function asUnreachable(
   const power = powerOf(node);
   const isOn = power?.state === 'on';
   const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it boots, or hangs.` : ''}${quorumNote(node, evidence)}`;
-  // These port states point to this computer, while the rules' remedies assume a fault on the node.
+  // These port states suggest a problem on this computer, so override the rule's remedy, which assumes a fault on the node.
   const isBarred =
     first !== undefined &&
     (first.state === 'no-route' ||

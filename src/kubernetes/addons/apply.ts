@@ -30,11 +30,11 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   readonly digest: string;
   /** Namespaced objects must have their namespace set. */
   readonly objects: readonly Manifest[];
-  /** Existing objects are not changed, and new ones get no owner: the inventory only records that this was done. */
+  /** Only create missing objects, without marking them as Ichor's. The inventory records just that the add-on was applied. */
   readonly onlyMissing?: true;
   /** The field manager of the add-on's operator. Its writes count as defaults, which Ichor's values replace. */
   readonly defaultedBy?: string;
-  /** Objects of the inventory that stay as they are, although `objects` lacks them. */
+  /** Selects inventory objects that must not be pruned, even though they are not in `objects`. */
   readonly retains?: (object: ObjectReference) => boolean;
   /** Selects the objects of other owners to adopt. */
   readonly takes?: (live: LiveObject) => boolean;

@@ -7,7 +7,7 @@ const OWNER_MARK =
   /^(?:meta\.helm\.sh\/|(?:helm|kustomize)\.toolkit\.fluxcd\.io\/name|argocd\.argoproj\.io\/(?:tracking-id|instance)$)/;
 const GITOPS_MANAGER = /^(?:helm|kustomize|argocd|argocd-application)-controller$/;
 
-/** Helm accepts an existing object only with these marks. */
+/** Adds the label and annotations that Helm requires before it adopts an existing object. */
 export function withHelmMarks(object: Manifest, release: NamespacedName): Manifest {
   const { metadata } = object;
   const marks = { 'meta.helm.sh/release-name': release.name, 'meta.helm.sh/release-namespace': release.namespace };
@@ -21,7 +21,7 @@ export function withHelmMarks(object: Manifest, release: NamespacedName): Manife
   };
 }
 
-/** The release that the object's marks name. */
+/** The Helm release named in the object's annotations. */
 export function markedRelease({ metadata: { annotations = {} } }: Manifest): NamespacedName | undefined {
   const { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace = 'default' } = annotations;
   return name === undefined ? undefined : { name, namespace };

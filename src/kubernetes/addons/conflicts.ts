@@ -6,7 +6,7 @@ import type { FieldConflict, LiveObject, Manifest } from '../port.ts';
 import { objectText, type ObjectReference } from './manifests.ts';
 import { FIELD_MANAGER } from './owner.ts';
 
-/** Whether an apply can conflict at all. */
+/** True if another field manager has written to the object, so that an apply could conflict. */
 export function hasOtherWriters({ metadata }: LiveObject): boolean {
   return objects(metadata['managedFields']).some(
     (entry) => text(entry, 'manager') !== FIELD_MANAGER && text(entry, 'subresource') !== 'status',
@@ -14,8 +14,8 @@ export function hasOtherWriters({ metadata }: LiveObject): boolean {
 }
 
 /**
- * An operator that fills defaults into a list owns the whole list, also the entries that a person has added. So a list that would get shorter
- * counts as an edit: Calico deletes an IP pool that leaves its list.
+ * True if a conflicting field is just a default set by the operator. An operator that fills in a list owns all of it, including entries added
+ * by hand. Shortening a list therefore counts as overwriting an edit: Calico deletes any IP pool that is removed from its list.
  */
 export function isDefault(
   { manager, field }: FieldConflict,
@@ -34,7 +34,7 @@ export function editText(object: ObjectReference, fields: readonly FieldConflict
 
 export function conflictError(addon: string, object: ObjectReference, fields: readonly FieldConflict[]): IchorError {
   return new IchorError('refused', editText(object, fields), {
-    hint: `To keep that, put it into the cluster file. To have the file's value back, run it again with \`--confirm overwrite:addon/${addon}\`.`,
+    hint: `To keep the edit, add it to the cluster file. To overwrite the edit, rerun the command with \`--confirm overwrite:addon/${addon}\`.`,
   });
 }
 

@@ -15,7 +15,7 @@ export interface Inventory {
   readonly releases?: readonly NamespacedName[];
   /** Objects of the add-on that have other owners. */
   readonly foreign?: readonly ObjectReference[];
-  /** Written before a change, so that a restart is not forgotten when the run is killed. */
+  /** Workload digests from before the change. Saved first, so that a killed run does not forget a pending restart. */
   readonly baseline?: Baseline;
   /** Name and version of the add-on, for people and for the next run: `cilium 1.18.12`. */
   readonly title: string;

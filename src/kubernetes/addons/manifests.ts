@@ -42,7 +42,10 @@ export function manifestsIn(value: unknown, place: string): readonly Manifest[] 
   return [kind === 'Secret' ? withoutStringData(object) : object];
 }
 
-/** The server keeps only `data`, and a manager that applies `stringData` does not own the resulting fields. */
+/**
+ * Converts a Secret's `stringData` to `data`. The server stores only `data`, and a manager that applies `stringData` does not own the
+ * resulting fields.
+ */
 function withoutStringData(secret: Manifest): Manifest {
   const { stringData, data, ...rest } = secret;
   if (!isRecord(stringData)) return secret;

@@ -19,7 +19,7 @@ export interface Proof {
   readonly rounds: readonly Round[];
   /** Called after the last round, while the pods still exist. */
   readonly beforeRemoval?: () => Promise<void>;
-  /** The API has to list an object of each name. */
+  /** Objects that the API must list for the test to pass. */
   readonly lists?: { readonly apiVersion: string; readonly plural: string; readonly names: readonly string[] };
 }
 
@@ -70,7 +70,7 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
   return { kind: 'proved' };
 }
 
-/** Pods first: a claim that is in use stays until they are gone. */
+/** Deletes the test's objects, pods first, because a claim cannot be deleted while a pod uses it. */
 async function removeProof(
   server: ObjectServer,
   name: string,

@@ -72,7 +72,7 @@ export async function removeAddon(
   return { kind: 'removed', kept };
 }
 
-/** Without its provisioner a volume can neither be used nor deleted. */
+/** Finds a claim that depends on this add-on. Without its provisioner, a volume can be neither used nor deleted. */
 async function findDependentClaim({
   server,
   objects,

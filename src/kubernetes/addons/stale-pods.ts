@@ -97,13 +97,13 @@ export async function hasOlderPods(
   return pods.some((pod) => controllerName(pod) === name && startOf(pod) < changedAt);
 }
 
-/** A Deployment's ReplicaSet has the template's hash at the end of its name. */
+/** The name of the pod's workload. For a Deployment, strips the template hash from the ReplicaSet's name. */
 function controllerName({ metadata }: LiveObject): string | undefined {
   const [owner = {}] = objects(metadata['ownerReferences']);
   return owner['kind'] === 'ReplicaSet' ? text(owner, 'name')?.replace(/-[^-]+$/, '') : text(owner, 'name');
 }
 
-/** After a reboot the containers are younger than their pod. Infinity for a pod that does not run. */
+/** When the pod's containers started, which after a reboot is later than the pod's creation. Infinity if the pod is not running. */
 function startOf(pod: LiveObject): number {
   const status = map(pod, 'status');
   if (status['phase'] !== 'Running' || pod.metadata['deletionTimestamp'] !== undefined) return Infinity;

@@ -22,7 +22,7 @@ const POLL_MS = 1_000;
 const RETRY_MS = 5_000;
 /** How long a drain may make no progress. Another replica may first have to pull its image and start. */
 export const DRAIN_PATIENCE_MS = 10 * 60_000;
-/** After its grace period the kubelet kills a pod, and then unmounts its volumes. */
+/** How long after its grace period a pod counts as stuck. The kubelet needs time to kill the pod and unmount its volumes. */
 const STUCK_MS = 2 * 60_000;
 
 interface Attempt {

@@ -7,7 +7,7 @@ import { placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
 
-/** A large cluster has thousands of pods. */
+/** The list timeout. It is long because a large cluster has thousands of pods. */
 const ANSWER_MS = 30_000;
 
 export async function readLoad(

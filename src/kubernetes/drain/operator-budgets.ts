@@ -48,7 +48,7 @@ const OPERATORS: readonly BudgetOperator[] = [
     name: 'CloudNativePG',
     owns: (labels) => POSTGRES_CLUSTER in labels && (labels['cnpg.io/instanceRole'] ?? labels['role']) === 'primary',
     lifts: 'makes a standby on another node the primary',
-    hint: 'Add an instance on another node. Or set `enablePDB: false` in its Cluster: the database is then down with the node.',
+    hint: 'Add an instance on another node. Or set `enablePDB: false` in the Cluster resource, and accept that the database is down while the node is down.',
     whyNever({ leaving, elsewhere }) {
       const hasStandby = ({ namespace, labels }: PlacedPod): boolean =>
         elsewhere.some(

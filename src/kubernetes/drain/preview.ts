@@ -78,7 +78,7 @@ function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): re
       kind: 'budget',
       blocks: true,
       message: `${podName(pod)} has ${own.length} budgets (${own.map(({ name }) => name).join(', ')}), and Kubernetes does not evict a pod with several budgets`,
-      hint: 'Change the selector of one of them.',
+      hint: 'Change the selectors so that only one budget matches the pod.',
     };
   });
 }
@@ -110,7 +110,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Sur
     const ill = load.pods.filter((pod) => guards(budget, pod) && !pod.isReady);
     return say(
       `the budget ${name} lets no pod go now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${ill.length === 0 ? '' : `; not ready: ${namesOf(ill)}`}`,
-      `The drain waits ten minutes for that. ${suspend}.`,
+      `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
     );
   }
   const stranded = asked.filter((pod) => homeless.includes(pod));

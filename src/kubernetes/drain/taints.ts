@@ -16,7 +16,7 @@ export function barriersOf(node: {
   return node.unschedulable ? [CORDON, ...node.taints] : node.taints;
 }
 
-/** The first taint that keeps the pod from being scheduled there. Pods that run already are not moved by it. */
+/** The first taint that prevents scheduling the pod. Such a taint does not move a pod that is already running. */
 export function barrierFor({ tolerations }: PlacedPod, taints: readonly Taint[]): Taint | undefined {
   return taints.find(
     (taint) =>

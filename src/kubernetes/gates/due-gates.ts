@@ -18,7 +18,7 @@ export function noteGates(
   return annotate(objects, name, { [GATES_DUE]: state === 'due' ? 'true' : null }, options);
 }
 
-/** The names of the gates, in the order in which they began. */
+/** The gates whose `after` command is still due, in the order in which they started. */
 export async function dueCommands(
   objects: ObjectServer,
   name: string,

@@ -113,7 +113,7 @@ function classifyConnectFailure(address: string, reason: unknown): Unreached {
   };
 }
 
-/** A failure of the proxy or of DNS would look like a machine that is off. */
+/** Returns a hint for a proxy or DNS failure, which would otherwise look like a powered-off machine. */
 function routeHint(reason: unknown): string | undefined {
   if (!(reason instanceof Error)) return undefined;
   if (reason instanceof ProxyError) return `Check the machine, and the route to it (${reason.why}).`;

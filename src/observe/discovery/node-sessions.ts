@@ -1,6 +1,6 @@
 /**
- * Finds the machine behind a node of the spec and keeps the session to it. It tries the last address in this run, that of `--at`, the
- * wanted address, then the result of a search of the subnet. A machine is recognised by its identity, not by its address.
+ * Finds each node's machine and keeps a session to it. Tries the last address used in this run, the `--at` address, the configured address,
+ * and then a subnet scan. A machine is recognised by its identity, not its address.
  */
 import { IchorError } from '../../base/errors.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
@@ -106,7 +106,7 @@ export class Reach {
   async reach(name: string, effort: Effort, signal: AbortSignal): Promise<NodeConnection> {
     const node = this.#node(name);
     const kept = this.#kept.get(name);
-    // A connection through a control plane is only kept until there is time to try the direct one.
+    // A thorough attempt drops a connection that goes through a control plane, to retry the direct route.
     if (kept?.via !== undefined && effort === 'thorough') this.release(name);
     else if (kept) {
       const connection = await this.#probe(name, kept, signal);
@@ -217,7 +217,7 @@ export class Reach {
     return Promise.all(others.map(({ address }) => this.#connectToMachine(address, address, signal)));
   }
 
-  /** The session in use to a node that runs its config and is reached directly. */
+  /** The open session to a node, if the node is configured and reached directly. */
   secureSessionOf(name: string): TalosNodeSession | undefined {
     const kept = this.#kept.get(name);
     return kept?.mode === 'secure' && kept.via === undefined ? kept.session : undefined;

@@ -6,11 +6,11 @@ import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { createLimiter } from './concurrency-limit.ts';
 import type { PortProbe } from './tcp-probe.ts';
 
-/** A /22. A larger network takes minutes, and overflows the kernel's table of neighbours: it is searched in parts. */
+/** The size of a /22. Larger networks are scanned in blocks, because a full scan takes minutes and overflows the kernel's neighbour table. */
 const MAX_SCANNED_ADDRESSES = 1024;
 const SCAN_PARALLEL = 128;
 
-/** Addresses of the subnet, network and broadcast address left out, that accept connections on the port; in order. */
+/** Returns, in order, the subnet's host addresses that accept connections on the port. */
 export async function scanSubnet(
   probe: PortProbe,
   subnet: string,
@@ -44,7 +44,7 @@ export function nearRanges(cluster: Cluster): readonly string[] {
     : blocks.filter((block) => known.some((ip) => isInside(ip, block))).slice(0, MAX_NEAR_BLOCKS);
 }
 
-/** The addresses that the file names, those of nodes first: DHCP servers hand out others near them. */
+/** The addresses in the cluster file, node addresses first. DHCP leases tend to be near these. */
 export function knownAddresses({ nodes, network, endpoint }: Cluster): readonly string[] {
   return [...nodes.map(wantedIp), network.vip, endpoint.host, network.gateway].filter((ip) => ip !== undefined);
 }

@@ -152,7 +152,7 @@ async function surveyHardware(session: TalosNodeSession, options: CallOptions) {
   ]);
   const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
   const first = sockets.find(({ cores }) => cores > 0);
-  // Without its device, the guest agent keeps the boot from ending.
+  // Suggest `qemu` only if the VM has the agent device. Without it, the guest agent blocks the boot from finishing.
   const hasAgent = devices.some(({ vendorId, productId }) => AGENT_DEVICES.includes(`${vendorId}:${productId}`));
   return {
     ...(first && { processor: { model: first.model, cores: sum(sockets.map(({ cores }) => cores)) } }),

@@ -21,7 +21,7 @@ export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
       const address = dialer.dial(host, port);
       if (address === undefined || signal.aborted) return Promise.resolve('filtered');
       if (dialer.proxies !== undefined) {
-        // A tunnel takes several round trips.
+        // Triple the timeout behind a proxy, since opening a tunnel takes several round trips.
         const deadline = withDeadline(
           clock,
           timeoutMs * (dialer.proxies.usedFor(address) === undefined ? 1 : 3),

@@ -1,4 +1,4 @@
-/** Talos' own manifests, as a control plane would apply them now. They hold tokens: they must not leave the call that reads them. */
+/** Reads Talos' bootstrap manifests from a control plane. They contain tokens, so callers must not store or log them. */
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
@@ -30,7 +30,7 @@ export async function readBuiltInManifests(
   );
 }
 
-/** Built-in manifests seldom change, and a service reads them in every round. */
+/** Caches parsed manifests: they seldom change, but a long-running service reads them on every poll. */
 const parsed = createMemo<readonly Manifest[]>(256);
 
 function objectsOf({ metadata: { id }, spec }: Resource): readonly Manifest[] {

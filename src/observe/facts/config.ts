@@ -334,7 +334,10 @@ function withoutSameMeaning(
 
 const ENCRYPTION = 'KubeEtcdEncryptionConfig';
 
-/** A last provider `identity` encrypts nothing: it only reads old Secrets. A rewritten config has it, and a new one does not. */
+/**
+ * The canonical encryption config, without a trailing `identity` provider. That provider only reads unencrypted Secrets, and appears in
+ * migrated configs but not in new ones.
+ */
 function encryptionIn(config: string): string {
   const document = documentsIn(config).find(({ kind }) => kind === ENCRYPTION);
   return canonicalConfig(JSON.stringify(document?.value ?? {}).replaceAll(',{"identity":{}}]', ']'));

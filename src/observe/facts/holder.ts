@@ -14,7 +14,7 @@ export function isRunOf(holder: string, host: string, runId: string): boolean {
   return holder.endsWith(` on ${host}, run ${runId})`);
 }
 
-/** True if the run was on this computer and its process is gone. Its Lease stays until another run takes it over. */
+/** True if the holder's run was on this computer and its process has exited. A killed run's Lease stays until another run takes it over. */
 export function wasKilledOn(thisHost: string, holder: string): boolean {
   const [, pid, host] = /\(process (\d+) on (.+), run \S+\)$/.exec(holder) ?? [];
   return host === thisHost && !isProcessAlive(Number(pid));

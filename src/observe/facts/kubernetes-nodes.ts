@@ -29,7 +29,10 @@ export function hasSecondNode({ kubernetes }: Observation): boolean {
   return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && belongToSameMachine(one, other)));
 }
 
-/** Counts unschedulable nodes too, since storage keeps replicas there. A single node has no other replicas to wait for. */
+/**
+ * True if the cluster has more than one Node, so there may be storage replicas to wait for. Unschedulable Nodes count, since they can hold
+ * replicas.
+ */
 export function hasOtherNodes({ kubernetes }: Observation): boolean {
   return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
 }

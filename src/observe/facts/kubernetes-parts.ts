@@ -100,7 +100,7 @@ async function proxyPart(
   return spec['proxyEnabled'] !== true || wantedImage === undefined ? [] : [{ name: 'kube-proxy', wantedImage }];
 }
 
-/** An argument may be given several times. */
+/** Extracts a component's flags from its command line, in which a flag may be repeated. */
 function flagsOf(component: ComponentFlags['component'], command: readonly unknown[]): ComponentFlags {
   const args = command.map(String).flatMap((text) => {
     const [, name, value = ''] = /^--([^=]+)(?:=(.*))?$/s.exec(text) ?? [];

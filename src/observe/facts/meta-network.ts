@@ -1,4 +1,4 @@
-/** META key 10 of a node. Its addresses stay on the link beside those of the config, and no upgrade changes them. */
+/** Reads a node's network config from META key 10. Those addresses stay on the link alongside the machine config's, and survive upgrades. */
 import { createHash } from 'node:crypto';
 import { metaAddresses, metaNetworkOf, NETWORK_KEY } from '../../spec/first-boot-network.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';

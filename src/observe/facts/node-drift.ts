@@ -1,4 +1,4 @@
-/** Compares labels, annotations and taints of a Node with what its machine means to write there. */
+/** Compares a Node's labels, annotations and taints with the values that Talos intends to set. */
 import { messageOf } from '../../base/errors.ts';
 import { compareNodeKeys, readNodeKeys, type NodeDrift } from './node-keys.ts';
 import type { KubernetesNode } from '../../kubernetes/port.ts';

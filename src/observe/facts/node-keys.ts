@@ -16,7 +16,7 @@ import { RECORDS } from '../../kubernetes/records.ts';
 type KeyKind = 'labels' | 'annotations' | 'taints';
 type Keys = Readonly<Record<string, string>>;
 export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
-  /** Taints with which the kubelet of a worker registers: on an existing Node they have no owner. */
+  /** The taints that a worker's kubelet sets at registration. Nothing manages them once the Node exists. */
   readonly registered?: Keys;
 }
 

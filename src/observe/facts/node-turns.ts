@@ -54,7 +54,7 @@ function isFailingPlane(name: string, observation: Observation): boolean {
   return isLate || valueOf(facts.apiServer)?.isReady === false || valueOf(facts.stage)?.stage === 'booting';
 }
 
-/** The API's address moves once when this node goes last. */
+/** The node that holds the VIP. Changing it last means that the VIP moves only once. */
 function vipOwner({ network: { vip } }: Cluster, { nodes }: Observation): string | undefined {
   if (vip === undefined) return undefined;
   const hasVip = ({ facts }: NodeObservation): boolean =>

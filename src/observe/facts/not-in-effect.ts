@@ -69,7 +69,7 @@ async function kernelParameters(session: TalosNodeSession, options: CallOptions)
   return [...late, ...overridden(config, wanted)].map((part) => ({ ...part, isRefused: true }));
 }
 
-/** Talos accepts both the field and the document, and the document wins. */
+/** Finds sysctl and sysfs fields that a config document overrides. Talos accepts both forms, and the document wins. */
 function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LaggingComponent[] {
   const machine = fieldsOf(
     (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],

@@ -44,7 +44,7 @@ export interface Observation {
   readonly platform?: Fact<PlatformObservation>;
   /** The CNI declared in the GitOps repository, or null. Read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
-  /** Objects of Talos' own manifests; only while Kubernetes is not at the version of the file. */
+  /** The status of the objects in Talos' manifests. Present only while the Kubernetes version differs from the cluster file. */
   readonly manifests?: Fact<readonly ManifestStatus[]>;
   /** Objects of Talos' built-in manifests that the cluster lacks, if any. Read only in a full observation. */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
@@ -207,7 +207,7 @@ export interface FactValues {
   };
 }
 
-/** The stage of a secret in the running config, and in that for the next boot. */
+/** A secret's rotation stage in the running config and in the config for the next boot. */
 export interface HeldSecret {
   readonly running: Stage | 'other';
   readonly stored: Stage | 'other';
@@ -381,7 +381,7 @@ export interface OtherMachine {
   readonly address: string;
   readonly hostname?: string;
   readonly etcd?: EtcdObservation;
-  /** The etcd member at whose address the machine was found, and which it may be. */
+  /** The id of the etcd member whose address this machine has. The machine may be that member. */
   readonly memberId?: string;
   /** The node in the cluster file at whose address the machine was found. */
   readonly placeOf?: string;

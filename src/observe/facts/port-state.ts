@@ -41,10 +41,10 @@ const BARRIERS: Readonly<Record<Barrier, string>> = {
 const HINTS: Readonly<Record<PortState, string>> = {
   open: 'Look at the console of the machine: Talos may hang, or something else may listen there. A reboot often fixes it.',
   refused:
-    'Wait while it boots. If this persists, the machine does not run Talos (look at its console and its boot medium), or a firewall rejects the port.',
+    'Wait for the machine to boot. If this persists, the machine does not run Talos (look at its console and its boot medium), or a firewall rejects the port.',
   filtered: 'Check that it is powered on, has this address, and that no firewall blocks TCP port 50000.',
   'no-host':
-    'Check that it is on, its cable and VLAN, and the address; `ichor discover` lists the addresses that answer.',
+    'Check the power, cable, VLAN and address of the machine; `ichor discover` lists the addresses that answer.',
   'no-route': 'Check the route or VPN to its network on this computer, and `network.subnet`.',
   barred: 'Allow outgoing TCP port 50000 in the firewall of this computer.',
 };

@@ -67,7 +67,10 @@ export function isLocked({ phase, error = '' }: Pick<ObservedVolume, 'phase' | '
   return phase === 'failed' && error.includes(LOCKED_VOLUME.text);
 }
 
-/** Talos names the provider only after it has opened the volume. Until then only the partition's content or the error can tell. */
+/**
+ * Whether the volume is encrypted. Talos reports the encryption provider only after opening the volume, so fall back to the partition's
+ * content and the error message.
+ */
 function readEncryption(
   { phase, encryptionProvider, errorMessage }: VolumeStatus,
   content: string | undefined,

@@ -1,4 +1,4 @@
-/** Binds one node of the file to its machine, its member of etcd and its Node. */
+/** Matches one node in the cluster file to its machine, its etcd member and its Kubernetes Node. */
 import { shellWord } from '../../base/shell-word.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { wantedIp } from '../../spec/model.ts';
@@ -95,7 +95,10 @@ function findNode({ spec, seen, observation }: Evidence): KubernetesNodeObservat
   return valueOf(fact) ?? undefined;
 }
 
-/** An address in the file may still be that of another node, which is yet to move. */
+/**
+ * True if this Node or member name belongs to another node. A match by address can be wrong while that other node has yet to move off the
+ * address.
+ */
 function belongsToOtherNode(name: string, { spec, seen, specs, observation }: Evidence): boolean {
   if (hostnameOf(seen) === name) return false;
   if (name !== spec.name && specs.some((other) => other.name === name)) return true;
@@ -134,10 +137,10 @@ function isElsewhere(seen: NodeObservation, node: KubernetesNodeObservation): bo
   return reached.tried.length > 0 && !reached.tried.some((address) => node.internalIps.includes(address));
 }
 
-/** The refusal for a command on this node. The other machine would stay up with the cluster's keys. */
+/** The error for a command on a node that still runs on another machine. Going ahead would leave that machine running with the cluster's keys. */
 export function rivalRefusal(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
   return {
-    message: `${name} still runs at ${address}, on a machine that is not the ${node} of the file`,
+    message: `${name} still runs at ${address}, on a different machine than the cluster file gives for ${node}`,
     hint: `Nothing was changed. Write ${name} into the file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
   };
 }
@@ -171,7 +174,7 @@ function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conf
   // The other Node is this machine's own, from before a rename.
   if (isGone && own !== undefined && belongToSameMachine(own, other)) return undefined;
   const isTaken = other !== undefined || observation.nodes.some((one) => one !== seen && hostnameOf(one) === name);
-  // Only Kubernetes knows of a machine that is off.
+  // While Kubernetes is down, a swap with a powered-off machine cannot be ruled out.
   const mayBeSwapped = valueOf(observation.kubernetes) === undefined && specs.some((one) => one.name === runsAs);
   if (!isTaken && !mayBeSwapped) return undefined;
   return {

@@ -60,7 +60,7 @@ export function whyContradicted(seen: NodeObservation): Miswiring | undefined {
   if (state !== 'off' || by === undefined || !isAnswering(seen)) return undefined;
   return {
     message: `${METHOD_TITLES[by]} reports ${seen.node} as powered off, but the node answers`,
-    hint: `It is wired to another machine, or \`power.${by}\` names the wrong device or too high a \`minWatts\`.`,
+    hint: `The power device is wired to another machine, or \`power.${by}\` names the wrong device or too high a \`minWatts\`.`,
   };
 }
 
@@ -113,7 +113,7 @@ function distinct(value: string | undefined, whyShared: (value: string) => strin
   return value !== undefined && whyShared(value) === undefined ? value : undefined;
 }
 
-/** IPMI sends all sixteen bytes in reverse order, and not every BMC and reader agree on that. */
+/** Compares UUIDs in both byte orders. IPMI sends all sixteen bytes reversed, and BMCs and clients handle that inconsistently. */
 function matches(uuid: string | undefined, other: string | undefined): boolean {
   if (uuid === undefined || other === undefined) return false;
   const digits = (uuid.match(/\w\w/g) ?? []).toReversed().join('');

@@ -1,4 +1,4 @@
-/** Machines of the cluster that the file does not name: taken out of it, or never written into it. */
+/** Finds cluster machines that were removed from the cluster file, or never added to it. */
 import { hostOfUrl } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp } from '../../spec/model.ts';
 import { belongToSameMachine } from '../facts/kubernetes-nodes.ts';

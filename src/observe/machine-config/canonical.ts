@@ -17,7 +17,7 @@ export function canonicalConfig(config: string, except?: EphemeralValues): strin
   return `[${texts.join(',')}]`;
 }
 
-/** Nodes share most of their documents, and `configValues` gives the same object for the same text. */
+/** Caches canonical texts by object. Nodes share most documents, and `configValues` returns the same object for the same text. */
 const canonicalTexts = new WeakMap<object, string>();
 
 function canonicalDocument(document: unknown): string {
@@ -34,7 +34,7 @@ export interface EphemeralValues {
 
 /** The running documents, with each ephemeral value replaced by the wanted one. */
 export function withWantedEphemerals(running: Documents, { wanted, ephemeral }: EphemeralValues): Documents {
-  // A value of a few letters would be found everywhere.
+  // Ignore very short values, which would match unrelated text.
   const values = ephemeral.filter((value) => value.length >= SHORTEST_EPHEMERAL);
   if (values.length === 0) return running;
   const others = parseConfig(wanted);

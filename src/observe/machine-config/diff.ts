@@ -35,7 +35,7 @@ export interface ConfigDifference {
   readonly mayGo?: boolean;
   /** The cluster file does not mention the setting; the wanted value is Talos' default. */
   readonly isDefault?: true;
-  /** The file does not ask for the change, and the node was like that when the file was first applied to it. */
+  /** The cluster file does not ask for this change, and the difference already existed at the node's first apply. */
   readonly wasFound?: true;
   /** The file does not ask for the change, and the record of its earlier settings is unreadable. */
   readonly isUndecided?: true;

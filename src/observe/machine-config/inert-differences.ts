@@ -31,7 +31,7 @@ export function withInertMarked<T extends Difference>(
   });
 }
 
-/** Nothing runs the image of a kube-proxy that is switched off, and no upgrade changes it. */
+/** True if kube-proxy is disabled, in which case its image is neither run nor upgraded. */
 function hasNoProxy(config: string): boolean {
   return (configValues(config) ?? [])
     .map(fieldsOf)

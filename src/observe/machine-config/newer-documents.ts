@@ -24,7 +24,7 @@ function kindOf(document: string): string {
   return textField(fieldsOf(configValues(document)?.[0]), 'kind') ?? 'v1alpha1';
 }
 
-/** Before 1.14 there is no KubeletConfig to delete. */
+/** True if the patch deletes KubeletConfig, which does not exist before Talos 1.14. */
 function deletesUnknown(document: string, older: TalosMinor): boolean {
   const { kind, $patch } = fieldsOf(configValues(document)?.[0]);
   return kind === 'KubeletConfig' && $patch === 'delete' && !documentTable(older).kinds.has(kind);

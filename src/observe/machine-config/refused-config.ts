@@ -4,7 +4,7 @@ import type { NodeProblem } from '../symptoms/problem.ts';
 import { hasRefusedArgument } from '../symptoms/refused-setting.ts';
 import { extraArgsIn, kubernetesImages } from './kubernetes-images.ts';
 
-/** True if each of the configs has the refused argument, and gives it to the version that has refused it. */
+/** True if every config still passes the rejected argument to the same component version that rejected it. */
 export function isRefusedIn(configs: readonly string[], { service = '', refused }: NodeProblem): boolean {
   if (refused === undefined) return false;
   const images = [refused.image, ...configs.map((config) => kubernetesImages(config).get(service))];

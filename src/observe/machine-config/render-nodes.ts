@@ -142,7 +142,10 @@ function unlessRefused(make: () => readonly string[]): readonly string[] {
   }
 }
 
-/** Talos refuses some documents beside the older settings for the same thing. Objections to the file's own settings do not count against a form. */
+/**
+ * Whether Talos would accept this config variant, since it rejects some documents alongside the equivalent legacy fields. On a Talos newer
+ * than Ichor's tables, errors that the normally rendered config also has are tolerated.
+ */
 function isValid(form: string, { renderer, node, image }: FormParts): boolean {
   const options = { talos: node.talos, mode: node.platform === 'container' ? 'container' : 'metal' } as const;
   const count = errorsByKnownRules(form, options).length;

@@ -23,7 +23,7 @@ export function replacedEntries(
   );
 }
 
-/** A static address on a link that had its address from DHCP. */
+/** True if `next` adds a static address to the link from which `old` removes DHCP. */
 function endsDhcp(next: ConfigDifference, old: ConfigDifference): boolean {
   if (old.document === 'v1alpha1')
     return old.path.endsWith('.dhcp') && next.path.startsWith(old.path.replace(/dhcp$/, 'addresses'));

@@ -46,7 +46,7 @@ export function withoutSameNetwork<T extends DifferencePath>(
 }
 
 function isHostnameChange({ document, path }: DifferencePath): boolean {
-  // A machine without its own name gets one from its MAC or its address: `stableHostname` chooses.
+  // `stableHostname` counts too: it decides whether a default hostname derives from the MAC or from the address.
   return document === 'HostnameConfig' || /^machine\.(network\.hostname|features\.stableHostname)$/.test(path);
 }
 

@@ -287,7 +287,7 @@ const ENCRYPTION: Slot = {
   },
 };
 
-/** The document also takes accepted CAs. The rotation does not use them, since no real node has shown how etcd follows them. */
+/** EtcdCAConfig also supports accepted CAs. Rotation does not use that list, because etcd's handling of it is untested on a real node. */
 const ETCD_CA: Slot = {
   kind: 'EtcdCAConfig',
   uses: (document, secret) => CERTIFICATE.is(textAt(document, 'issuingCA', 'cert') ?? '', secret),

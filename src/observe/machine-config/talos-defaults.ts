@@ -27,7 +27,7 @@ export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
 }
 
 function compareWith(node: NodeSpec, configs: readonly string[], wanted: string): IsDefault {
-  // A patch asks for its settings, not for all of the document that they are in.
+  // Only the individual settings in a patch count as requested, not the whole document.
   const asked = placesInPatches(node)
     .map(stepsOf)
     .filter((steps) => steps.length > 1);

@@ -3,7 +3,10 @@ import type { FeatureGate } from '../../catalog/features/feature.ts';
 import type { Fields } from '../../base/record.ts';
 import type { IsDefault } from './talos-defaults.ts';
 
-/** With `running`, the result also has the form that fits that config. Without it, the result has all forms made so far. */
+/**
+ * Returns the config in older formats. Given `running`, the result includes a variant that matches that config's format. Otherwise it has all
+ * variants rendered so far.
+ */
 export type OlderForms = (running?: string) => readonly string[];
 
 /** The result of rendering a node, as far as planning needs it. */

@@ -32,7 +32,10 @@ export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () =
   };
 }
 
-/** From Talos 1.13 on, an object that somebody deletes is never created again (siderolabs/talos k8s/manifest_apply.go). */
+/**
+ * Finds missing objects of Talos' built-in manifests. Since 1.13, Talos does not recreate deleted objects (siderolabs/talos
+ * k8s/manifest_apply.go).
+ */
 export function missingObjectsPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (seen.kubernetes.kind === 'unread' || !isFullObservation(request)) return seen;

@@ -40,7 +40,8 @@ async function observeEndpoint(parts: EndpointParts, seen: Observation, signal: 
   signal.throwIfAborted();
   const answer = state === 'open' ? await askCluster(parts, signal) : undefined;
   if (answer !== undefined) return withKubernetes(cluster, seen, answer);
-  // Talos announces a VIP only once there is an etcd. When the control planes belong to another cluster, the VIP does too.
+  // Talos announces a VIP only once etcd exists, so an answer means that another machine has the address. Do not report that if the nodes
+  // belong to another cluster, which then owns the VIP too.
   const isForeign = seen.nodes.some(({ reached }) => reached.kind === 'foreign');
   const isSomebody = state === 'open' || (state === 'refused' && !refusesAll(seen));
   return host === cluster.network.vip && isSomebody && !isForeign ? { ...seen, vipTaken: host } : seen;

@@ -44,7 +44,7 @@ export function withNodesOf(
   };
 }
 
-/** The taints of a worker are compared with its Node, not with a config. */
+/** Recomputes a worker's taint drift. Worker taints are compared with the Node object, not with the machine config. */
 function withTaintsOf(spec: NodeSpec, seen: NodeObservation, taints: WorkerTaints = {}): NodeObservation {
   const [before, drift] = [taints[seen.node], valueOf(seen.facts.nodeDrift)];
   if (before === undefined || drift === undefined) return seen;

@@ -89,7 +89,7 @@ async function withConfig(
     const same = earlier.filter(
       (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isAt(place, one)),
     );
-    // Only the cluster knows what the node had before the file existed.
+    // Carry `wasFound` over from the saved observation, since it can only be computed from the record in the cluster.
     if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
     if (difference.change !== 'removed') return countsManifests ? marked(difference, ADDED_ON_NODE) : difference;

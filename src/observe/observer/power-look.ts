@@ -1,4 +1,7 @@
-/** Asks BMCs and plugs. A whole observation asks only about nodes that do not answer, so a healthy cluster needs neither them nor their passwords. */
+/**
+ * Reads power states from BMCs and plugs. A full observation does so only for unreachable nodes, so a healthy cluster needs no access to these
+ * devices or their passwords.
+ */
 import { messageOf } from '../../base/errors.ts';
 import type { PowerOf } from '../../providers/power/machines.ts';
 import type { Cluster } from '../../spec/model.ts';

@@ -49,10 +49,13 @@ function nameOf({ metadata: { namespace, name } }: LiveObject): string {
   return [namespace, name].filter(Boolean).join('/');
 }
 
-/** Kubernetes' own components change to the new version with the upgrade. */
+/** Kubernetes' own field managers. They are ignored, since the upgrade moves them to the new API version. */
 const OWN_MANAGER = /^(kube-(apiserver|controller-manager|scheduler)|kubelet|api-priority-and-fairness-.*)$/;
 
-/** The server gives every object in every version that it serves. Only `managedFields` tells which one a writer has used. */
+/**
+ * Names the object and its writers if any used this API version. Only `managedFields` shows that, since the server returns every object under
+ * every served version.
+ */
 function writtenIn(apiVersion: string, object: LiveObject): readonly string[] {
   const managers = listField(fieldsOf(object.metadata), 'managedFields')
     .map(fieldsOf)

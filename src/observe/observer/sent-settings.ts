@@ -1,6 +1,7 @@
 /**
- * A local record of the settings sent to nodes, as keyed digests. If a setting keeps the API server from starting, the cluster's own record is
- * unreachable. This one then shows that the setting came from the file, so removing it there also removes it from the node.
+ * A local record of the settings sent to nodes, as keyed digests. If a setting breaks the API server, the record in the cluster is
+ * unreachable. The local record then proves that the setting came from the cluster file, so deleting the setting from the file still removes
+ * it from the node.
  */
 import * as z from 'zod';
 import type { Notes } from '../../store/notes.ts';

@@ -75,8 +75,8 @@ export interface IneffectiveSetting {
 }
 
 /**
- * The comparisons for the values that both configs have. A value that only the file has is a difference between the configs, and a value that only
- * the node has is not the file's concern.
+ * Returns comparisons for the values that the active and the rendered config share. Values only in the rendered config are reported as config
+ * differences, and values only on the node are ignored.
  */
 export function comparisonsOf(active: string, rendered: string): readonly Comparison[] {
   const own = comparisonsIn(active);

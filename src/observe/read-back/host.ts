@@ -108,7 +108,7 @@ export const kernelLog: ReadBack = {
       (live) =>
         specsOf(live, 'KmsgLogConfigs')
           .flatMap((spec) => listAt(spec, 'destinations'))
-          // Go writes a URL field by field.
+          // Go serialises a URL as a struct, so read its `host` field.
           .map((url) => hostOf(textAt(url, 'host'))),
     ),
 };

@@ -91,7 +91,7 @@ export const kubePrism: ReadBack = {
   },
 };
 
-/** The field `discoveryEnabled` is always false in Talos 1.14. */
+/** Reads `registryServiceEnabled`, because `discoveryEnabled` is always false in Talos 1.14. */
 export const discovery: ReadBack = {
   reads: ['DiscoveryConfigs'],
   expectations: ({ legacy, effective }) =>
@@ -124,7 +124,7 @@ export const annotations: ReadBack = {
     }).map((expectation) => ({ ...expectation, isSecret: true })),
 };
 
-/** A worker may not change its own taints: Ichor writes them to its Node. */
+/** Compares taints on control planes only. A worker may not change its own taints, so Ichor writes those to the Node. */
 export const taints: ReadBack = {
   reads: ['NodeTaintSpecs'],
   expectations: onControlPlanes(({ legacy, one, effective }) => {

@@ -63,7 +63,7 @@ export const dhcp: ReadBack = {
       .flatMap((wanted) =>
         expectSwitch(`DHCP on ${describeSelector(wanted.selector)}`, true, (live) => {
           const found = findLink(wanted, live);
-          // Shared patches ask for DHCP on links that only some machines have.
+          // A missing link passes, because shared patches enable DHCP on links that only some machines have.
           return (
             found === undefined || operatorsOn(found, live).some((spec) => textAt(spec, 'operator')?.startsWith('dhcp'))
           );
@@ -71,7 +71,7 @@ export const dhcp: ReadBack = {
       ),
 };
 
-/** Only one control plane holds the address. Each of them must be ready to take it. */
+/** Checks that the node has a VIP operator. The address itself is not checked, since only one control plane holds it. */
 export const vip: ReadBack = {
   reads: ['OperatorSpecs', 'LinkStatuses'],
   until: UNTIL_LINK,

@@ -36,7 +36,7 @@ export async function readEtcdStatus({
   }
 }
 
-/** A learner may not have heard of the leader yet. */
+/** True if a voter has no leader. Learners are excluded, since they may not know the leader yet. */
 export function isLeaderless({ leaderId, isLearner }: EtcdMemberStatus): boolean {
   return leaderId === 0n && !isLearner;
 }
@@ -49,6 +49,6 @@ export function describeAlarm(alarm: EtcdAlarmName): Pick<NodeProblem, 'message'
       }
     : {
         message: 'etcd has the alarm CORRUPT: the data of a member differs from that of the others',
-        hint: '`ichor etcd alarms` names the member. Reset that control plane, or restore a backup; do not disarm the alarm before.',
+        hint: '`ichor etcd alarms` names the member. Reset that control plane, or restore a backup; do not disarm the alarm until then.',
       };
 }

@@ -27,7 +27,7 @@ export async function readVolumeProblems({ session, options }: ProblemSource): P
       message: `volume ${id} has failed: ${quoted(errorMessage)}`,
       hint: errorMessage.includes(LOCKED_VOLUME.text)
         ? LOCKED_VOLUME.remedy
-        : 'Check its disk, and its size and disk selector in the file.',
+        : "Check the disk, and the volume's size and disk selector in the cluster file.",
     }));
 }
 

@@ -3,7 +3,7 @@ import type { ServiceInfo } from '../../talos-api/port.ts';
 import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 
-/** A Bootstrap stops etcd's service, and with it the pull; the next one begins at once. */
+/** This error is harmless: a Bootstrap call restarts etcd's service, which cancels the image pull and starts a new one. */
 const CANCELLED = 'context canceled';
 
 /** Talos retries a pull for 20 minutes, and reports each error only once, in machined's log. */
@@ -35,7 +35,10 @@ export function failedPull(log: readonly string[], service: string): string | un
   return failure && `${failure.image} cannot be pulled: ${quoted(failure.why)}`;
 }
 
-/** etcd's service stays in the same state after its pull, until it is bootstrapped or joins. */
+/**
+ * True if this log line shows that an earlier pull error is obsolete. The service state cannot show that, since etcd's state does not change
+ * until it is bootstrapped or joins.
+ */
 function outdates(line: string, service: string, image: string): boolean {
   return [
     `service[${service}](Preparing): Running pre state`,
@@ -50,11 +53,11 @@ export function readServiceProblems(source: ProblemSource): Promise<readonly Nod
   return Promise.all(problems.map((problem) => withEtcdRefusal(source, problem)));
 }
 
-/** etcd prints its usage after it has refused a flag, so the cause is not its last line. */
+/** Searches etcd's log for a rejected flag. etcd prints its usage text after that error, so the last line does not show the cause. */
 async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
   if (problem.service !== 'etcd' || problem.kind !== 'crash' || problem.refused !== undefined) return problem;
   const log = await readLog(source, { id: 'etcd', tailLines: 50 });
-  // A line of JSON comes from a start that accepted its flags, so older refusals are over.
+  // Stop at a JSON line: etcd logs JSON only after accepting its flags, so earlier errors are obsolete.
   const line = log.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
   const refused = parseRefusal(line);
   return refused === undefined ? problem : { ...problem, message: `etcd keeps crashing: ${quoted(line)}`, refused };

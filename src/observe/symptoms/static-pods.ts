@@ -32,7 +32,10 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
   return (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);
 }
 
-/** While an API server is replaced, the new one finds the port in use, and the controllers lose their lease or cannot start. */
+/**
+ * Errors that are expected while an API server is replaced: the new server finds its port in use, and controllers lose their lease or cannot
+ * start.
+ */
 const HANDOVER =
   /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy|(?:localhost|127\.0\.0\.1):(?:7445|6443)\b.*(?:connection re(?:fused|set)|EOF)/i;
 /** With the kubelet's back-off, this many restarts take five minutes, longer than any handover. */
@@ -69,7 +72,7 @@ async function lastLines(source: ProblemSource, pod: string): Promise<readonly s
   const ended = containers.find((container) => container.pod === pod && !container.isRunning);
   if (ended === undefined) return [];
   const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 300 });
-  // The runtime writes time and stream before each line.
+  // Strip the timestamp and stream name that the container runtime puts before each line.
   const said = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
   return said.filter((line) => quoted(line) !== '');
 }

@@ -5,6 +5,6 @@ export const insecureRefused: Rule = {
   part: 'client',
   title: 'The node has a config, and refuses calls without a certificate',
   why: '`--insecure` works only in maintenance mode.',
-  remedy: "Call it with the cluster's talosconfig: `ichor talosctl NODE -- …`.",
+  remedy: "Call the node with the cluster's talosconfig: `ichor talosctl NODE -- …`.",
   texts: { talos: ['tls: …certificate required'] },
 };

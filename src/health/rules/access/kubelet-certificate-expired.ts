@@ -7,7 +7,7 @@ export const kubeletCertificateExpired: Rule = {
   follows: ['time'],
   reads: ['logs'],
   title: "The kubelet's client certificate has expired",
-  why: 'The kubelet could not renew it in time, because it did not reach the API server.',
+  why: 'The kubelet could not renew its certificate in time, because the API server was unreachable.',
   remedy: 'Restart the kubelet: `ichor talosctl NODE -- service kubelet restart`.',
   texts: { kubelet: ['client certificate has expired', 'bootstrap client certificate in … is expired'] },
   find: where(({ facts }) => facts.kubernetesNode?.ready !== true, inLogs('kubelet')),

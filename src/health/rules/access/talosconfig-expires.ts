@@ -8,7 +8,7 @@ export const talosconfigExpires: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'The certificate in your talosconfig has expired, or will soon',
-  why: 'It is valid for a year. Ichor itself does not need it, but talosctl does.',
+  why: 'The certificate is valid for a year. Ichor itself does not need it, but talosctl does.',
   remedy: 'Run `ichor talosconfig`.',
   texts: { talos: ['tls: …expired certificate', 'certificate has expired or is not yet valid'] },
   find(evidence, matches) {

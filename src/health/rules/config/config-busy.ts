@@ -4,8 +4,8 @@ export const configBusy: Rule = {
   id: 'config-busy',
   part: 'machine',
   title: 'The node is applying another config',
-  why: 'A second tool or person is changing it, or it is about to reboot.',
-  remedy: 'Wait until `ichor status` shows it as running, and try again.',
+  why: 'A second tool or person is changing the config, or the node is about to reboot.',
+  remedy: 'Wait until `ichor status` shows the node as running, and try again.',
   texts: {
     talos: [
       'another apply configuration is already in progress',

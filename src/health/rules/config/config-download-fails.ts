@@ -5,6 +5,6 @@ export const configDownloadFails: Rule = {
   part: 'machine',
   title: 'The node cannot download its config',
   why: "The URL in `talos.config` has the wrong port, the server is down, or the node has no network or does not trust the server's certificate.",
-  remedy: 'Run `ichor doctor netboot` beside the server. The node keeps trying.',
+  remedy: 'Run `ichor doctor netboot` on the computer that runs the server. The node keeps trying.',
   texts: { talos: ['failed to download config from', 'waiting for URL variables'] },
 };

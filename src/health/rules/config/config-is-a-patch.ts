@@ -4,7 +4,7 @@ export const configIsAPatch: Rule = {
   id: 'config-is-a-patch',
   part: 'machine',
   title: 'A patch was sent as a whole config',
-  why: 'A node takes only complete configs.',
-  remedy: 'Put the patch under `patches` in the file, and run `ichor apply`.',
+  why: 'A node accepts only complete configs.',
+  remedy: 'Put the patch under `patches` in the cluster file, and run `ichor apply`.',
   texts: { talos: ["doesn't contain v1alpha1 config"] },
 };

@@ -4,7 +4,7 @@ export const configUnknownKeys: Rule = {
   id: 'config-unknown-keys',
   part: 'machine',
   title: 'Talos does not know a key of the config',
-  why: 'It is misspelt, or newer than the Talos on the node.',
+  why: 'The key is misspelt, or newer than the Talos version on the node.',
   remedy: '`ichor check` names the file and line.',
   texts: { talos: ['unknown keys found during decoding', 'failed to validate config acquired via'] },
 };

@@ -4,7 +4,7 @@ export const bootstrapTooEarly: Rule = {
   id: 'bootstrap-too-early',
   part: 'etcd',
   title: 'The node cannot be bootstrapped yet',
-  why: 'It is still installing or booting, or it is a worker.',
+  why: 'The node is still installing or booting, or it is a worker.',
   remedy: 'Run `ichor apply`, which waits for the right moment.',
   texts: { talos: ['bootstrap is not available yet'] },
 };

@@ -8,7 +8,7 @@ export const etcdBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd refuses an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
-  remedy: 'Correct or remove it in the file, and run `ichor apply`.',
+  remedy: 'Correct or remove the argument in the cluster file, and run `ichor apply`.',
   texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },
   find: inCrashes(/^etcd$/),
 };

@@ -8,9 +8,9 @@ export const etcdCorrupt: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The data of an etcd member differs from that of the others',
-  why: 'etcd has raised the alarm CORRUPT, and takes no writes. A failing disk or memory is the usual cause.',
+  why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
   remedy:
-    '`ichor etcd alarms` names the member. Reset that control plane, and run `ichor apply`. Do not disarm the alarm before.',
+    '`ichor etcd alarms` names the member. Reset that control plane, and run `ichor apply`. Do not disarm the alarm until then.',
   texts: { etcd: ['etcdserver: corrupt cluster'] },
   find: onCluster((evidence) => hasAlarm(evidence, 'CORRUPT') && { evidence: ['etcd lists the alarm CORRUPT'] }),
 };

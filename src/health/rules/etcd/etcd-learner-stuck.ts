@@ -8,9 +8,9 @@ export const etcdLearnerStuck: Rule = {
   follows: ['link', 'peers', 'disk'],
   reads: ['observation'],
   title: 'The etcd member stays a learner',
-  why: 'It does not catch up with the leader, so Talos cannot promote it. Up to three minutes are normal.',
+  why: 'The learner does not catch up with the leader, so Talos cannot promote it. Up to three minutes are normal.',
   remedy:
-    'Check its disk, and port 2380 between the control planes. To start again: `ichor reset NODE`, then `ichor apply`.',
+    "Check the node's disk, and port 2380 between the control planes. To start again: `ichor reset NODE`, then `ichor apply`.",
   texts: { etcd: ['can only promote a learner member which is in sync with leader'] },
   find: onNodes(({ facts: { etcd }, now }, evidence) => {
     const since = etcd?.kind === 'member' ? etcd.learnerSince : undefined;

@@ -6,9 +6,9 @@ export const etcdOldData: Rule = {
   part: 'etcd-member',
   reads: ['observation'],
   title: 'The control plane has etcd data from earlier',
-  why: 'It was bootstrapped before, or was removed from etcd and kept its data.',
+  why: 'The node was bootstrapped before, or was removed from etcd and kept its data.',
   remedy:
-    'If its etcd runs as a member, nothing is wrong. Otherwise wipe that node alone: `ichor reset NODE EPHEMERAL --no-graceful`.',
+    'If the node is a running etcd member, nothing is wrong. Otherwise wipe that node alone: `ichor reset NODE EPHEMERAL --no-graceful`.',
   texts: {
     talos: ['etcd data directory is not empty'],
     etcd: ['the member has been permanently removed from the cluster'],

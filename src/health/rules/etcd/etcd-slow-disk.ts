@@ -7,7 +7,7 @@ export const etcdSlowDisk: Rule = {
   severity: 'warning',
   reads: ['logs'],
   title: 'The disk is too slow for etcd',
-  why: 'etcd waits for every write to reach the disk. On a slow disk it loses its leader, and controllers lose their leases. During a restore of volumes this passes by itself.',
+  why: 'etcd waits for every write to reach the disk. On a slow disk it loses its leader, and controllers lose their leases. If volumes are being restored, the slowdown is temporary.',
   remedy:
     'Put etcd on an SSD with power-loss protection, away from busy workloads and from snapshots of the hypervisor.',
   texts: { etcd: ['slow fdatasync', 'leader is overloaded likely from slow disk', 'apply request took too long'] },

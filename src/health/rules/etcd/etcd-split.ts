@@ -6,8 +6,8 @@ export const etcdSplit: Rule = {
   part: 'etcd',
   reads: ['observation'],
   title: 'The control planes form separate etcd clusters',
-  why: 'More than one was bootstrapped. Each serves its own Kubernetes, with other objects.',
-  remedy: 'Keep the one with your data, and reset the others.',
+  why: 'More than one control plane was bootstrapped. Each etcd cluster holds different Kubernetes objects.',
+  remedy: 'Keep the etcd cluster that has your data, and reset the other control planes.',
   texts: { etcd: ['cluster ID mismatch'] },
   find: inFindings('separate-etcds'),
 };

@@ -9,7 +9,7 @@ export const etcdTooManyLearners: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'etcd takes only one learner at a time',
   why: 'Another control plane is joining, or a learner is left over from one that failed.',
-  remedy: 'Wait for the other one. Remove a dead learner with `ichor remove NAME`.',
+  remedy: 'Wait for the other control plane to join. Remove a dead learner with `ichor remove NAME`.',
   texts: { etcd: ['too many learner members in cluster'] },
   find: where(({ facts }) => facts.etcd?.kind !== 'member', inLogs('machined')),
 };

@@ -9,7 +9,7 @@ export const etcdTwoMembers: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'etcd has two members',
-  why: 'It loses its quorum when either fails, so it is less safe than one member, and neither can be upgraded without an outage.',
+  why: 'etcd loses quorum if either member fails, so two members are less safe than one, and neither can be upgraded without an outage.',
   remedy: 'Add a third control plane.',
   texts: { talos: ['is insufficient to maintain quorum'] },
   find: onCluster((evidence) => {

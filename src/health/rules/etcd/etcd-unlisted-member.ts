@@ -7,7 +7,7 @@ export const etcdUnlistedMember: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'etcd has a member that the file lacks',
-  why: 'Its machine was removed without leaving etcd. It still counts for the quorum.',
-  remedy: 'Remove it with `ichor remove NAME`, or add it to the file.',
+  why: 'A machine was removed without leaving etcd. Its member still counts towards quorum.',
+  remedy: 'Remove the member with `ichor remove NAME`, or add its node to the cluster file.',
   find: inFindings('etcd-member-unnamed'),
 };

@@ -9,7 +9,8 @@ export const containerdFails: Rule = {
   restates: ['no-diagnostics'],
   title: 'containerd does not start',
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available.',
-  remedy: 'Remove that file from the patches, and run `ichor apply`. The Talos API works without containerd.',
+  remedy:
+    'Remove the containerd config fragment from the patches, and run `ichor apply`. The Talos API works without containerd.',
   texts: {
     containerd: [
       'failed to find snapshotter',

@@ -9,6 +9,6 @@ export const extensionCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The service of an extension keeps crashing',
   why: 'The last line of its log usually names the reason.',
-  remedy: '`ichor services NODE` names it, and `ichor logs NODE SERVICE` shows its log.',
+  remedy: '`ichor services NODE` names the service, and `ichor logs NODE SERVICE` shows its log.',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/) })),
 };

@@ -7,9 +7,8 @@ export const extensionWaits: Rule = {
   follows: ['time', 'extensions'],
   reads: ['observation'],
   title: 'The service of an extension waits',
-  why: 'It needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
-  remedy:
-    'Add the feature or the config that it waits for to the file, or take the extension out. Then run `ichor apply`.',
+  why: 'The service needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
+  remedy: 'Add the missing feature or config to the cluster file, or remove the extension. Then run `ichor apply`.',
   texts: { talos: ['Waiting for … extension service config'] },
   find: onNodes((node) => ({
     evidence: (node.facts.services ?? [])

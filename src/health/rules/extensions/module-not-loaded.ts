@@ -6,8 +6,8 @@ export const moduleNotLoaded: Rule = {
   part: 'extensions',
   reads: ['logs'],
   title: 'A kernel module cannot be loaded',
-  why: 'The config lists it, and the image lacks the extension that brings it.',
-  remedy: 'Add that extension to the file, or take the module out. Then run `ichor apply`.',
+  why: 'The config lists the module, but the image lacks the extension that provides it.',
+  remedy: "Add the module's extension to the cluster file, or remove the module. Then run `ichor apply`.",
   texts: { talos: ['KernelModuleSpecController … error loading module'] },
   find: inLogs('controller-runtime'),
 };

@@ -4,7 +4,7 @@ export const extensionNotAvailable: Rule = {
   id: 'extension-not-available',
   part: 'images',
   title: 'The Image Factory has no such extension for this Talos',
-  why: 'It is misspelt, was renamed, or came with a later version.',
+  why: 'The extension is misspelt, was renamed, or came with a later version.',
   remedy: '`ichor check` names the extension that you mean.',
   texts: { other: ['official extension … is not available for Talos version'] },
 };

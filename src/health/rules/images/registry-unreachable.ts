@@ -8,8 +8,8 @@ export const registryUnreachable: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry or its mirror does not answer',
-  why: 'It is down, a firewall blocks this node, or its address or port is wrong. With `skipFallback` the node does not try the original registry.',
-  remedy: 'Bring it back, open the firewall, or correct the mirror in the file and run `ichor apply`.',
+  why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
+  remedy: 'Bring the registry back, open the firewall, or correct the mirror in the file and run `ichor apply`.',
   texts: {
     other: [
       'failed to do request … connection refused',

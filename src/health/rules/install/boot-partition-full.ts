@@ -4,7 +4,7 @@ export const bootPartitionFull: Rule = {
   id: 'boot-partition-full',
   part: 'install',
   title: 'The EFI partition has no room for the new image',
-  why: 'Nodes that were installed with Talos 1.10 or earlier have a small one, and it never grows.',
+  why: 'Nodes that were installed with Talos 1.10 or earlier have a small EFI partition, which never grows.',
   remedy: 'Use fewer extensions, or reinstall the node: `ichor reset NODE system-disk`, then `ichor apply`.',
   texts: { other: ['EFI/Linux…no space left on device'] },
 };

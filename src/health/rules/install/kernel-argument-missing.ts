@@ -10,7 +10,7 @@ export const kernelArgumentMissing: Rule = {
   normalDuring: ['run'],
   title: 'The kernel lacks an argument that the file has',
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
-  remedy: 'Keep it under `image.kernelArgs`, and run `ichor apply`.',
+  remedy: 'Put the argument under `image.kernelArgs`, and run `ichor apply`.',
   find: onNodes(
     ({ facts: { kernelArgs }, wanted, isContainer }) =>
       kernelArgs !== undefined &&

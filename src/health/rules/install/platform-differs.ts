@@ -8,7 +8,7 @@ export const platformDiffers: Rule = {
   reads: ['observation'],
   title: 'The node runs the image of another platform',
   why: 'A metal image ignores cloud-init, and the next upgrade would change the platform.',
-  remedy: 'Set `platform` in the file to what the machine needs, and boot it from that image.',
+  remedy: 'Set `platform` correctly in the cluster file, and boot the machine from the image for that platform.',
   find: onAnyNode(({ facts, wanted }) => ({
     evidence: (facts.kernelArgs?.commandLine ?? [])
       .filter((word) => word.startsWith('talos.platform=') && word !== `talos.platform=${wanted.platform}`)

@@ -11,7 +11,7 @@ export const talosVersionDiffers: Rule = {
   title: 'The node runs another Talos than the file says',
   why: 'A config never changes the version: only an upgrade does. If it was upgraded, the node fell back because its first boot failed, or it booted from the network or a USB drive.',
   remedy:
-    'Run `ichor apply`. If it comes back with the old version again, put the disk first in the boot order, and read the console.',
+    'Run `ichor apply`. If the node comes back with the old version again, put the disk first in the boot order, and read the console.',
   find: onNodes(
     ({ facts, wanted }) =>
       facts.talos !== undefined &&

@@ -5,6 +5,6 @@ export const upgradeTooFar: Rule = {
   part: 'install',
   title: 'The installer refuses this version step',
   why: 'One Talos upgrade can span only a few minor versions.',
-  remedy: 'Write the wanted version into the file: `ichor apply` goes through the versions in between.',
+  remedy: 'Set the target version in the cluster file: `ichor apply` goes through the versions in between.',
   texts: { talosctl: ['is too old to upgrade to Talos', 'is too new to downgrade to Talos'] },
 };

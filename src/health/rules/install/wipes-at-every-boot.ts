@@ -7,7 +7,7 @@ export const wipesAtEveryBoot: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'The node was booted with the argument that wipes it',
-  why: 'With `talos.experimental.wipe` in a schematic or boot script, it loses its config and data at every boot.',
+  why: 'With `talos.experimental.wipe` in a schematic or boot script, the node loses its config and data at every boot.',
   remedy: 'Take the argument out of `image.kernelArgs` and of the boot script before the next reboot.',
   find: onAnyNode(({ facts }) => ({
     evidence: (facts.kernelArgs?.commandLine ?? [])

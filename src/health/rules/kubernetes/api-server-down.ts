@@ -22,7 +22,7 @@ export const apiServerDown: Rule = {
   restates: ['kubernetes-api'],
   normalDuring: ['boot', 'run'],
   title: 'The API server does not answer',
-  why: 'After a start it needs up to two minutes. An API server that runs and is not reached has a wrong `bind-address` or port, or a firewall is in between.',
+  why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` shows what the node waits for.',
   find: either(
     onCluster(

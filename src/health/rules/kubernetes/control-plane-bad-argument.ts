@@ -8,7 +8,8 @@ export const controlPlaneBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'A component of the control plane refuses an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  remedy: 'Correct or remove it in the file, and run `ichor apply`. That works while the Kubernetes API is down.',
+  remedy:
+    'Correct or remove the argument in the cluster file, and run `ichor apply`. That works while the Kubernetes API is down.',
   texts: {
     apiserver: [
       'unknown flag: --',

@@ -8,7 +8,7 @@ export const controllerCrashes: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The scheduler or the controller manager keeps crashing',
-  why: 'Both exit when they lose the API server. After it is back, the kubelet waits up to five minutes before it starts them again.',
+  why: 'Both exit when they lose the API server. Once the API server is back, the kubelet may take five minutes to restart them.',
   remedy: '`ichor logs NODE kube-scheduler` and `ichor logs NODE kube-controller-manager` show their logs.',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^kube-(scheduler|controller-manager)/) })),
 };

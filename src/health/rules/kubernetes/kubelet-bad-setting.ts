@@ -8,7 +8,8 @@ export const kubeletBadSetting: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet refuses a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  remedy: 'Correct or remove it in the file, and run `ichor apply`. If it was set on the node by hand, add `--prune`.',
+  remedy:
+    'Correct or remove the setting in the cluster file, and run `ichor apply`. If it was set on the node by hand, add `--prune`.',
   texts: {
     kubelet: [
       'failed to parse kubelet flag',

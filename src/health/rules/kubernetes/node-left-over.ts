@@ -8,6 +8,6 @@ export const nodeLeftOver: Rule = {
   reads: ['observation'],
   title: 'Kubernetes has a Node that the file lacks',
   why: 'Talos never deletes Nodes. One stays behind when a machine is removed or its hostname changes.',
-  remedy: 'Remove it with `ichor remove NAME`, or add it to the file.',
+  remedy: 'Remove the Node with `ichor remove NAME`, or add it to the cluster file.',
   find: inFindings('node-unnamed'),
 };

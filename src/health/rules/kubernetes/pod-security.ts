@@ -8,7 +8,8 @@ export const podSecurity: Rule = {
   reads: ['pods'],
   title: 'Pod Security refuses pods',
   why: 'Talos enforces the level baseline outside kube-system, which forbids host paths and privileged pods.',
-  remedy: 'If the workload needs them: `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
+  remedy:
+    'If the workload needs host paths or privileges, run `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
   texts: { apiserver: ['violates PodSecurity'] },
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.events ?? [])

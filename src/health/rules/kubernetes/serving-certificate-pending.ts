@@ -9,7 +9,7 @@ export const servingCertificatePending: Rule = {
   title: "Nobody approves the kubelet's serving certificate",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
   remedy:
-    'Approve it with `kubectl certificate approve`, and install kubelet-serving-cert-approver so that renewals work.',
+    'Approve the request with `kubectl certificate approve`, and install kubelet-serving-cert-approver so that renewals work.',
   texts: {
     apiserver: ['remote error: …tls: …internal error'],
     talos: ['kubelet server certificate rotation is enabled, but CSR is not approved'],

@@ -7,7 +7,7 @@ export const clonedMachine: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'Several machines have the same UUID',
-  why: 'They are clones of one VM, or their firmware has no UUID of its own. Disk keys and cloud integrations tell machines apart by it.',
+  why: 'The machines are clones of one VM, or their firmware has no UUID of its own. Disk keys and cloud integrations identify a machine by its UUID.',
   remedy: 'Give each VM its own `smbios1` UUID. Create VMs from an image, never from an installed disk.',
   find: onNodes((node, evidence) => ({
     evidence: node.isContainer

@@ -4,7 +4,7 @@ export const cpuTooOld: Rule = {
   id: 'cpu-too-old',
   part: 'machine',
   title: 'The CPU lacks x86-64-v2',
-  why: 'Talos needs it. The default CPU type of older Proxmox VE, kvm64, does not have it.',
+  why: 'Talos requires x86-64-v2. The default CPU type of older Proxmox VE, kvm64, does not have it.',
   remedy: "Set the VM's CPU type to `host` or `x86-64-v2-AES`.",
   texts: { other: ['CPU does not support x86-64-v2', 'can only be run on AMD64 processors with v2 microarchitecture'] },
 };

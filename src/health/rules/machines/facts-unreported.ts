@@ -6,7 +6,7 @@ export const factsUnreported: Rule = {
   part: 'machine',
   reads: ['observation'],
   title: 'The node did not answer every question',
-  why: 'It is overloaded, or a service of Talos hangs.',
+  why: 'The node is overloaded, or a Talos service hangs.',
   remedy: 'Try again. If the problem persists, read `ichor logs NODE machined`.',
   severity: 'warning',
   normalDuring: ['boot', 'run'],

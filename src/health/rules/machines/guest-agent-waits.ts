@@ -6,7 +6,7 @@ export const guestAgentWaits: Rule = {
   part: 'extensions',
   reads: ['observation'],
   title: 'The QEMU guest agent does not run',
-  why: "It needs both the extension in the image and the VM's agent option. The device appears only after a stop and start of the VM.",
+  why: "The agent needs both the extension in the image and the VM's agent option. The device appears only after a stop and start of the VM.",
   remedy:
     "Switch the VM's agent option on, then stop and start the VM. On metal, take `qemu-guest-agent` out of the image.",
   texts: { other: ['QEMU guest agent is not running', 'org.qemu.guest_agent.0'] },

@@ -9,7 +9,7 @@ export const memoryLow: Rule = {
   reads: ['node-state'],
   title: 'The node has almost no free memory',
   why: 'The kubelet evicts pods, and then processes are killed. A VM with ballooning loses memory that Talos counts on.',
-  remedy: 'Give it more memory, or move workloads away. Switch ballooning off for a VM.',
+  remedy: 'Give the node more memory, or move workloads away. Switch ballooning off for a VM.',
   texts: { talos: ['memory size is less than recommended'] },
   find: onNodes(
     ({ memory }) =>

@@ -11,7 +11,8 @@ export const talosApiClosed: Rule = {
   restates: ['talos-api'],
   title: 'The machine is up, but its Talos API does not listen',
   why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and with a correct clock. A machine that is still booting looks the same.',
-  remedy: "Wait while it boots. A worker must reach port 50001 of a control plane. If it can, read the node's console.",
+  remedy:
+    "Wait for the machine to boot. A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.",
   find: onAnyNode(
     (node, evidence) =>
       node.reached.kind === 'unreachable' && {

@@ -8,7 +8,7 @@ export const timeNotSynced: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
-  why: 'etcd and the kubelet wait for it. UDP port 123 is blocked, or the time server is wrong.',
+  why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong.',
   remedy: 'Set `network.timeservers` to servers that the node can reach, and run `ichor apply`.',
   texts: { talos: ['time is not in sync yet', 'time query error with server', 'Waiting for … time sync'] },
   find: onNodes(({ problems = [] }) => ({

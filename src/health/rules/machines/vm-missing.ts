@@ -6,7 +6,7 @@ export const vmMissing: Rule = {
   part: 'machine',
   reads: ['observation'],
   title: 'The node has no VM in Proxmox',
-  why: 'It was not created yet, or was deleted.',
+  why: 'The VM was not created yet, or was deleted.',
   remedy: 'Run `ichor apply`.',
   restates: ['talos-api'],
   find: onAnyNode(

@@ -13,7 +13,7 @@ export const addressMissing: Rule = {
   find: onNodes((node) => {
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;
-    // Without the address in its running config, the node only waits for `ichor apply`.
+    // If the running config lacks the address, the change has just not been applied yet, so only warn.
     const isConfigured = node.config?.links.some(({ addresses }) =>
       addresses.some((one) => one.startsWith(`${address}/`)),
     );

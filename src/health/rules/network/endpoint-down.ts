@@ -5,7 +5,7 @@ import type { ClientFailure } from '../../condition.ts';
 const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
   unresolved: {
     message: "This computer cannot resolve the endpoint's name",
-    remedy: 'Add a DNS record for it, or correct `endpoint` in the file.',
+    remedy: 'Add a DNS record for the endpoint, or correct `endpoint` in the cluster file.',
   },
   name: {
     message: "The certificate at the endpoint lacks the endpoint's name",
@@ -14,7 +14,7 @@ const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | '
   certificate: {
     message: 'The endpoint shows no valid certificate of this cluster',
     remedy:
-      'Check that its address leads to this cluster, and that a load balancer passes TCP through instead of terminating TLS.',
+      "Check that the endpoint's address leads to this cluster, and that a load balancer passes TCP through instead of terminating TLS.",
   },
   answer: { message: 'The endpoint answers with an error' },
 };
@@ -43,7 +43,8 @@ export const endpointDown: Rule = {
         message: 'Another machine or a firewall answers for the VIP',
         remedy: `Look the VIP up with \`arp -a\`. If its MAC is not that of ${holder.name}, give that machine another address. Otherwise check the endpoint's port and the firewalls.`,
       }),
-      // A DNS name or load balancer may be unreachable only from this computer. The VIP shares its network with a node that answers.
+      // Silence from a DNS name or load balancer is only a warning, since other computers may reach it. A silent VIP is an error, since it is
+      // on the same network as a reachable node.
       severity: isVip || (failure !== 'silent' && failure !== 'unresolved') ? 'error' : 'warning',
       fails: isVip ? 'run' : 'status',
       mayPass: isVip,
@@ -56,7 +57,7 @@ export const endpointDown: Rule = {
   }),
 };
 
-/** Reports of earlier releases have only the message. */
+/** Derives the failure from the message, for reports from earlier releases that have no `failure` field. */
 function failureIn(message: string): ClientFailure | undefined {
   if (!message.includes('does not answer on')) return undefined;
   return message.includes('ECONNREFUSED') ? 'refused' : 'silent';

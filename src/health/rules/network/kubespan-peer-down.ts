@@ -11,7 +11,7 @@ export const kubespanPeerDown: Rule = {
   title: 'A KubeSpan peer is down',
   why: 'The two nodes have had no WireGuard handshake at any known endpoint, so the traffic between them is lost.',
   remedy:
-    'Allow UDP port 51820 to at least one of them. `ichor talosctl NODE -- get kubespanpeerstatuses` shows the endpoints.',
+    'Allow UDP port 51820 to at least one of the two nodes. `ichor talosctl NODE -- get kubespanpeerstatuses` shows the endpoints.',
   fails: 'status',
   find: (evidence) => {
     // Discovery lists a removed machine for another 30 minutes, and a reinstalled one twice.

@@ -16,7 +16,8 @@ export const mtuTooLarge: Rule = {
     'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run `ichor apply`.',
   find: onNodes((node, evidence) => {
     const stalled = (node.stuckConnections ?? []).flatMap(({ local, peer, isOpen, unsentBytes, retransmits }) => {
-      // After the VIP has moved or was taken, its dead sockets stay for minutes. A wrong MTU stalls the clients' side too.
+      // Skip sockets on the VIP or a former address: they linger for minutes after the address moves. A wrong MTU still shows on the client
+      // side.
       if (local !== undefined && (local === evidence.vip || !ipsOf(node).includes(local))) return [];
       const other = nodeAt(evidence, peer);
       const isBlocked =

@@ -7,7 +7,7 @@ export const nameNotInCertificate: Rule = {
   reads: ['logs'],
   title: "The API's certificate lacks the name by which it is called",
   why: "The name or address was added after the certificate's names were set.",
-  remedy: 'Add it to `certSANs` in the file, and run `ichor apply`. No reboot is needed.',
+  remedy: 'Add the name to `certSANs` in the cluster file, and run `ichor apply`. No reboot is needed.',
   texts: { talos: ['certificate is valid for …, not'] },
   find: inLogs('kubelet', 'controller-runtime'),
 };

@@ -9,7 +9,7 @@ export const routeDiscards: Rule = {
   why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',
   remedy: "Remove the route from the node's config, or from the pod that sets it.",
   find: onNodes(({ name, blackholes = [] }, evidence) => {
-    // A wider route is a common guard against leaks, and more specific routes override it.
+    // Match only single-address routes. Wider blackhole routes commonly guard against leaks, and more specific routes override them.
     const discarded = (ips: readonly string[]): readonly string[] =>
       blackholes.filter((route) => ips.includes(route.replace(/\/(32|128)$/, '')));
     const others = evidence.nodes

@@ -7,7 +7,7 @@ export const tailnetAddress: Rule = {
   severity: 'warning',
   reads: ['node-state'],
   title: "Kubernetes or etcd uses the node's tailnet address",
-  why: 'Talos chose it because no subnet is pinned. The cluster then fails whenever the tailnet does.',
+  why: 'Talos chose the tailnet address because no subnet is pinned. The cluster then fails whenever the tailnet does.',
   remedy: 'Set `network.subnet` in the file, and run `ichor apply`.',
   find: onNodes(({ addresses = [], facts, wanted }) => ({
     evidence: addresses.flatMap(({ linkName, address }) => {

@@ -10,8 +10,8 @@ export const vipHeldTwice: Rule = {
   restates: ['endpoint'],
   normalDuring: ['run'],
   title: 'Several machines have the VIP',
-  why: "Clients reach one and then the other. Talos' VIP and kube-vip both manage it, or another machine has the address.",
-  remedy: 'Let only one of them manage the address, or choose a free one for `network.vip`.',
+  why: 'Clients alternate between the machines. Either Talos and kube-vip both manage the VIP, or another machine has the address.',
+  remedy: 'Let either Talos or kube-vip manage the VIP, or choose a free address for `network.vip`.',
   find: either(
     onCluster(
       (evidence) =>

@@ -15,7 +15,7 @@ export const apiAdvertisedWrongly: Rule = {
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
     const unlisted = planesOf(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));
-    // A public address may lead to a node through NAT.
+    // Ignore public addresses, which may reach a node through NAT.
     const foreign = ready.filter(
       (ip) =>
         ip !== evidence.endpoint.host && nodeAt(evidence, ip) === undefined && ipaddr.parse(ip).range() !== 'unicast',

@@ -10,7 +10,7 @@ export const apiServiceDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'An APIService is not available',
   why: 'The API server forwards this API group to a Service. While that fails, discovery is incomplete, and no namespace can be deleted.',
-  remedy: 'Bring its pods back. If its software was removed, run `kubectl delete apiservice NAME`.',
+  remedy: 'Restore the pods behind the APIService. If that software was removed, run `kubectl delete apiservice NAME`.',
   texts: { other: ['unable to retrieve the complete list of server APIs', 'stale GroupVersion discovery'] },
   find: (evidence) =>
     (evidence.kubernetes?.unavailableApis ?? []).flatMap(({ name, service, reason, message, since }) => {

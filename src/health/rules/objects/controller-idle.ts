@@ -11,7 +11,7 @@ export const controllerIdle: Rule = {
   title: 'The scheduler or the controller manager does no work',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
   remedy:
-    'Read its log on each control plane with `ichor logs`. If the holder is not a control plane, delete the Lease in kube-system.',
+    "Read the component's log on each control plane with `ichor logs`. If the holder is not a control plane, delete the Lease in kube-system.",
   find: (evidence) =>
     ['kube-controller-manager', 'kube-scheduler'].flatMap((subject) => {
       const { leases = [], backlog = [] } = evidence.kubernetes ?? {};

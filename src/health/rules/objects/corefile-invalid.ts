@@ -7,12 +7,12 @@ export const corefileInvalid: Rule = {
   part: 'services',
   reads: ['objects'],
   title: 'CoreDNS refuses its changed Corefile',
-  why: 'Running pods keep the previous one. Each new pod crashes.',
-  remedy: 'Correct it with `kubectl -n kube-system edit configmap coredns`.',
+  why: 'Running pods keep the previous Corefile. Each new pod crashes.',
+  remedy: 'Correct the Corefile with `kubectl -n kube-system edit configmap coredns`.',
   texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {
-      // The rules about crashes quote the same line.
+      // Skip unready pods, because the crash rules already report this log line.
       if (kubernetes?.pods.some(({ name }) => name === pod) === true) return [];
       const last = lines.findLast(({ text }) => matches(text) || text.includes('Reloading complete'));
       return last !== undefined && matches(last.text) ? `pod ${pod}: ${quoted(last.text)}` : [];

@@ -14,7 +14,7 @@ export const deletionStuck: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'A deleted object does not go away',
-  why: 'It stays Terminating until its content is deleted, and until a controller has removed each of its finalizers.',
+  why: 'The object stays Terminating until its content is deleted, and until a controller has removed each of its finalizers.',
   remedy:
     'Bring back the controller that owns the finalizer. Remove a finalizer by hand only if that software is gone for good.',
   find: (evidence) =>

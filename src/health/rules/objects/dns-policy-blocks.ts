@@ -6,7 +6,7 @@ export const dnsPolicyBlocks: Rule = {
   part: 'services',
   reads: ['objects'],
   title: 'A NetworkPolicy cuts CoreDNS off',
-  why: 'It isolates CoreDNS, and no other NetworkPolicy admits queries or lets CoreDNS out. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
+  why: 'The policy isolates CoreDNS, and no other NetworkPolicy admits queries or lets CoreDNS out. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
   remedy: 'Allow port 53 to CoreDNS, and its egress. `ichor doctor --probe` shows whether lookups fail.',
   severity: 'warning',
   find: onCluster(({ kubernetes }) => ({

@@ -9,7 +9,7 @@ export const kubeletSilent: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'The kubelet has stopped reporting',
-  why: 'It hangs, or the API server does not take its calls. Its Node still shows as Ready, and will soon be NotReady.',
+  why: 'The kubelet hangs, or the API server does not accept its requests. Its Node still shows as Ready, and will soon be NotReady.',
   remedy: '`ichor logs NODE kubelet` shows why.',
   find: onNodes((node, evidence) => {
     const { name, ready } = node.facts.kubernetesNode ?? {};

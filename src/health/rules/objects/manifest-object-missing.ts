@@ -25,7 +25,10 @@ export const manifestObjectMissing: Rule = {
   }),
 };
 
-/** Only Cilium's config is read, although any CNI except flannel may replace kube-proxy. */
+/**
+ * True if another CNI replaces this Talos manifest. Any CNI except flannel may replace kube-proxy, but only Cilium's config is read to confirm
+ * that.
+ */
 function isReplaced(manifest: string, evidence: Evidence): boolean {
   const { kubernetes, networkAgents = [] } = evidence;
   if (manifest === '05-flannel')

@@ -8,7 +8,7 @@ export const permissionMissing: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'A system component lacks a permission that it needs',
-  why: 'Its ClusterRole or its binding was changed or deleted. It may go on with stale data, and fails at its next start.',
+  why: 'A ClusterRole or its binding was changed or deleted. The component may keep running on stale data, but fails at its next start.',
   remedy:
     "Restore the role and its binding. An API server restores Kubernetes' default roles when it restarts, and `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` shows those of Talos.",
   find: onCluster(({ kubernetes }) => ({ evidence: kubernetes?.denials ?? [] })),

@@ -32,8 +32,8 @@ export const podStuck: Rule = {
   reads: ['pods'],
   normalDuring: ['boot', 'run'],
   title: 'A pod does not start, or a system pod does not become ready',
-  why: 'The kubelet lacks something for it, such as a volume, a ConfigMap or a sandbox, or its readiness probe fails.',
-  remedy: '`kubectl describe pod` shows its events.',
+  why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
+  remedy: "`kubectl describe pod` shows the pod's events.",
   find: onPods((pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');

@@ -17,7 +17,7 @@ export const podsRefused: Rule = {
         message.includes('failed calling webhook') ||
         (message.includes('violates PodSecurity') &&
           kubernetes?.events.some((event) => event.message.includes('violates PodSecurity')));
-      // A policy may rightly refuse the sample. A quota that is merely used up has room for a replacement.
+      // Ignore two harmless refusals: a policy may rightly reject the sample pod, and a full quota frees up when an existing pod is replaced.
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
       if (hasOwnRule || isIntended) return [];
       return {

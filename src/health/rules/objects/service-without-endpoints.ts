@@ -8,8 +8,8 @@ export const serviceWithoutEndpoints: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'A system Service has no endpoint',
-  why: 'Connections to it are refused.',
-  remedy: 'Compare its selector with the labels of its pods. Delete it if its software was removed.',
+  why: 'Connections to the Service are refused.',
+  remedy: "Compare the Service's selector with the pod labels. Delete the Service if its software was removed.",
   severity: 'warning',
   find: (evidence) =>
     (evidence.kubernetes?.services ?? []).flatMap(({ name, clusterIps, selector }) => {

@@ -11,7 +11,7 @@ export const webhookDown: Rule = {
   title: 'An admission webhook does not answer',
   why: 'Its `failurePolicy` is Fail, so the API server refuses every request that the webhook matches.',
   remedy:
-    'Bring its pods back, or correct its address and `caBundle`. If its software was removed, delete the webhook configuration with kubectl.',
+    "Restore the webhook's pods, or correct its address and `caBundle`. If its software was removed, delete the webhook configuration with kubectl.",
   texts: { apiserver: ['failed calling webhook'] },
   find: onCluster((evidence, matches) => {
     const { webhooks = [], refusals = [] } = evidence.kubernetes ?? {};

@@ -6,7 +6,7 @@ export const diskLocked: Rule = {
   part: 'disk',
   reads: ['observation'],
   title: 'A disk is locked, so its volume is not created',
-  why: 'A wipe is still writing to it.',
+  why: 'A wipe is still writing to the disk.',
   remedy: 'Wait for the wipe to end, or end it with `ichor reboot NODE`.',
   texts: { talos: ['failed to acquire shared lock while probing blockdevice'] },
   find: either(inVolumes, inLogs('controller-runtime')),

@@ -11,7 +11,7 @@ export const volumeFails: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
-  remedy: 'Check its disk, and its size and selector in the file.',
+  remedy: "Check the disk, and the volume's size and selector in the cluster file.",
   find: onNodes(({ facts }) => ({
     evidence: (facts.volumes ?? [])
       .filter(({ phase, error = '' }) => phase === 'failed' && !waitsForInstall(error))

@@ -12,6 +12,6 @@ export const volumeLocked: Rule = {
   why: 'Talos got no key that opens it: the KMS does not answer, the key has changed, or unlocking timed out.',
   remedy: LOCKED_VOLUME.remedy,
   texts: { talos: [LOCKED_VOLUME.text] },
-  // A refusal of the TPM has a more exact rule.
+  // Exclude TPM errors, which the `tpm-refuses` rule reports.
   find: (evidence, matches) => inVolumes(evidence, (text) => matches(text) && !matcherOf(tpmRefuses)(text)),
 };

@@ -7,7 +7,7 @@ export const certificateExpires: Rule = {
   reads: ['upkeep'],
   title: 'A certificate has expired, or will soon',
   why: 'TLS connections that use an expired certificate fail.',
-  remedy: '`ichor certificates` lists all of them.',
+  remedy: '`ichor certificates` lists all certificates.',
   severity: 'warning',
   find: ({ certificates = [] }) =>
     certificates

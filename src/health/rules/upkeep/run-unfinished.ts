@@ -6,7 +6,7 @@ export const runUnfinished: Rule = {
   part: 'upkeep',
   reads: ['observation'],
   title: 'A run of Ichor has not finished',
-  why: 'It was stopped, or has failed, before it could revert its temporary changes.',
+  why: 'The run was stopped or failed before it could revert its temporary changes.',
   remedy: 'Run `ichor apply`.',
   severity: 'warning',
   find: either(
