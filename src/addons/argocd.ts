@@ -1,4 +1,7 @@
-/** Argo CD by its chart or its own manifests, with the first Application, the repository's credentials and a cluster Secret for label-driven ApplicationSets. */
+/**
+ * Installs Argo CD from its chart or manifests. Adds the first Application, the repository's credentials, and a cluster Secret whose labels
+ * ApplicationSets can select.
+ */
 import type { Manifest } from '../kubernetes/port.ts';
 import { isPath, locateChart } from '../spec/chart-mirror.ts';
 import type { ArgoCdWants, PullSecret } from '../spec/gitops.ts';
@@ -103,7 +106,7 @@ function application({ repo, path = '.', revision = 'HEAD', recurse = false }: W
     metadata: { name: 'cluster', namespace: NAMESPACE },
     spec: {
       project: 'default',
-      // `directory` only on request: with it Argo CD no longer recognises a kustomization or a chart.
+      // Set `directory` only for `recurse`: if the field is present, Argo CD no longer detects a kustomization or a chart.
       source: { repoURL: repo, path, targetRevision: revision, ...(recurse && { directory: { recurse } }) },
       destination: { server: LOCAL_CLUSTER, namespace: NAMESPACE },
       syncPolicy: {
@@ -131,7 +134,7 @@ function repositorySecret({ repo, credentials = {} }: WithRepository): SecretRec
   };
 }
 
-/** The local cluster has labels for generators only when there is a Secret to carry them. */
+/** Registers the local cluster with Argo CD. ApplicationSet generators read a cluster's labels from this Secret. */
 function clusterSecret({ name }: Cluster, { labels, annotations }: ArgoCdWants): Manifest {
   const data = { name, server: LOCAL_CLUSTER, config: '{"tlsClientConfig":{"insecure":false}}' };
   return {

@@ -87,7 +87,7 @@ function ciliumValues(
   return {
     ipam: { mode: 'kubernetes' },
     kubeProxyReplacement: !kubeProxy,
-    // Without kube-proxy no service address works before Cilium does: KubePrism answers on every node.
+    // Without kube-proxy, Service addresses work only once Cilium runs, so Cilium reaches the API through KubePrism on each node.
     ...(kubeProxy || !kubePrism.enabled ? {} : { k8sServiceHost: 'localhost', k8sServicePort: kubePrism.port }),
     ...(pods.some((range) => range.includes(':')) ? { ipv6: { enabled: true } } : {}),
     ...(pods.every((range) => range.includes(':')) ? { ipv4: { enabled: false } } : {}),

@@ -1,4 +1,4 @@
-/** The part of a feature that runs in the cluster, for `install`. */
+/** Builds the recipe for a feature's in-cluster add-on, which the feature's `install` option requests. */
 import type { FeatureAddon, FeatureChart, FeatureProof, AddonInstallOptions } from '../catalog/features/addon.ts';
 import type { FeatureDocument } from '../catalog/features/feature.ts';
 import type { Proof } from '../kubernetes/addons/proof.ts';
@@ -33,7 +33,7 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
   };
 }
 
-/** The running version says nothing about another chart, such as an operator that replaces a device plugin. */
+/** Pins an unpinned feature to its running version, unless the chart has changed (say, an operator replaces a device plugin). */
 export function atRunningVersion(feature: InstalledFeature, running: readonly RunningAddon[]): InstalledFeature {
   const { name, definition, addon, wants, uses } = feature;
   const { version, release } = running.find((other) => other.name === name) ?? {};

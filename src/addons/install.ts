@@ -23,7 +23,7 @@ export interface InstallOptions {
   readonly recipeDigest: string;
   /** Other people's edits may be undone. */
   readonly overwrites: boolean;
-  /** Objects of other owners may be taken. */
+  /** Objects that have another owner may be adopted. */
   readonly adopts: boolean;
   /** Repair the add-on as installed, ignoring changes to the recipe. */
   readonly onlyRepairs: boolean;
@@ -106,7 +106,7 @@ function needsHelm(order: ChartRequest, run: Installation): boolean {
   if (run.onlyRepairs) return false;
   if (releaseChanges(recipe, addon).length > 0 || isOtherVersion(addon.version, order.version)) return true;
   if (addon.inventory?.digest === run.recipeDigest) return false;
-  // The release does not show a change of a local chart, of a version range, or of a null.
+  // Compare digests, because Helm's record does not reveal a changed local chart, version range or null value.
   const recorded = addon.release.secret.metadata.labels?.[RECORD_FIELDS.digest];
   return recorded === undefined ? isLocalChart(order) : recorded !== orderDigest(order, run);
 }

@@ -50,7 +50,7 @@ export class AddonInstaller {
     this.#digest = digest;
   }
 
-  /** Changes nothing, so it starts no pod either. */
+  /** Previews a change to the add-on. A preview is read-only, so it never falls back to a Helm pod. */
   async preview(
     recipe: Recipe,
     addon: LiveAddon,

@@ -1,4 +1,4 @@
-/** Reads an add-on as the cluster has it, and decides who owns it. The result holds secrets; `observe.ts` makes an observation of it. */
+/** Reads an add-on's live state and determines its owner. The result contains secrets; `observe.ts` derives a secret-free observation. */
 import { readAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { markedRelease } from '../kubernetes/addons/claim.ts';
 import { readInventory, type Inventory } from '../kubernetes/addons/inventory.ts';
@@ -72,7 +72,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
   return { ...addon, otherOwner, version };
 }
 
-/** Helm puts objects that name no namespace into that of the release. */
+/** Looks up the live object for each manifest. As in Helm, the namespace defaults to the release's. */
 export function findReleased(
   kinds: Kinds,
   manifests: readonly Manifest[],
@@ -89,7 +89,7 @@ export function findReleased(
   );
 }
 
-/** Programs and their config must have one owner. A Git token or a sync object can have another. */
+/** Workloads and their ConfigMaps determine who owns the add-on. A Git token or a sync object may have a different owner. */
 function isCoreKind(kind: string): boolean {
   return WORKLOADS.has(kind) || kind === 'ConfigMap';
 }

@@ -162,7 +162,7 @@ function handedOverOf(addon: LiveAddon): readonly string[] {
   );
 }
 
-/** During an unfinished change the objects match neither the old manifests nor the new ones. */
+/** Describes manual edits of an object. Reports none during an unfinished change, when objects match neither the old nor the new manifests. */
 function editOf(addon: LiveAddon, { applied, live, reference }: AddonObject, recipe?: Recipe): readonly string[] {
   if (!applied || !live || addon.inventory?.digest === undefined || !isOwnObject(addon, live)) return [];
   const fields = editedFields(applied, live, recipe?.defaultedBy);
@@ -196,7 +196,7 @@ async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools
   return state;
 }
 
-/** Under another owner the recipe's digest says nothing, since most of the recipe has no effect. */
+/** Compares Ichor's extra objects one by one. If the add-on has another owner, most of the recipe is unused, so its digest cannot be relied on. */
 function changedObjects(addon: LiveAddon, recipe: Recipe): readonly string[] {
   return extraObjects(recipe).flatMap((wanted) => {
     const key = objectKey(referenceOf(wanted));

@@ -20,7 +20,7 @@ export async function immutableChanges(
   const found: ImmutableChange[] = [];
   for (const { address, live, applied, reference } of wanted) {
     if (!address || !live || !applied || live.kind === 'CustomResourceDefinition') continue;
-    // A preview has other random values than the release will have.
+    // Keep a Secret's live data, because a chart generates new random values at each rendering.
     const object = live.kind === 'Secret' ? { ...applied, data: live['data'] } : applied;
     if (!differsFrom(object, live)) continue;
     await server
@@ -40,10 +40,12 @@ export async function immutableChanges(
 export function immutableText({ object, field }: ImmutableChange): { readonly message: string; readonly hint: string } {
   const namespace = object.namespace === undefined ? '' : ` -n ${object.namespace}`;
   const cost =
-    object.kind === 'StorageClass' ? 'Existing volumes stay as they are.' : 'That also deletes its pods or data.';
+    object.kind === 'StorageClass'
+      ? 'Existing volumes stay as they are.'
+      : 'Deleting the object also deletes its pods or data.';
   return {
     message: `the change needs another value for ${field} of ${objectText(object)}, which is immutable`,
-    hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which creates it again. ${cost}`,
+    hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which recreates the object. ${cost}`,
   };
 }
 
@@ -64,7 +66,10 @@ export function refuseEdits(addon: LiveAddon, wanted: readonly AddonObject[]): v
   }
 }
 
-/** A release cannot leave out one of its objects. A namespace is shared, and is never deleted with the release. */
+/**
+ * Throws if the release needs an object that has another owner, since Helm cannot skip an object. Namespaces are exempt: they are shared, and
+ * never deleted with the release.
+ */
 export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObject[], release: NamespacedName): void {
   for (const { live, reference } of wanted) {
     if (!live || live.kind === 'Namespace' || isOwnObject(addon, live) || isInRelease(live, release)) continue;
@@ -72,7 +77,7 @@ export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObj
       'refused',
       `the Helm release ${release.name} needs ${objectText(reference)}, which belongs to ${ownerText(ownerOf(live))}`,
       {
-        hint: `Nothing was changed. Turn that object off in the values, or take it with \`--confirm adopt:addon/${addon.name}\`.`,
+        hint: `Nothing was changed. Turn that object off in the values, or adopt the object with \`--confirm adopt:addon/${addon.name}\`.`,
       },
     );
   }

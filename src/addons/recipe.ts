@@ -1,4 +1,4 @@
-/** The parts of an add-on of the cluster, as the cluster file describes it. Nothing is fetched or rendered here. */
+/** A recipe describes an add-on as the cluster file configures it. Nothing is fetched or rendered here. */
 import type { FeatureSecretObject } from '../catalog/features/addon.ts';
 import type { Manifest } from '../kubernetes/port.ts';
 import type { Proof } from '../kubernetes/addons/proof.ts';
@@ -12,7 +12,7 @@ export interface Recipe {
   readonly product: string;
   /** `Cilium` */
   readonly title: string;
-  /** The version in the file; absent: an installed version stays, and the first install takes `latest`. */
+  /** The version pinned in the cluster file. If absent, an installed version is kept, and a first install uses `latest`. */
   readonly version?: string;
   /** The newest version that this Ichor knows to fit the cluster. */
   readonly latest?: string;
@@ -55,7 +55,7 @@ export interface SecretRecipe extends Pick<FeatureSecretObject, 'fromEnvironment
   readonly labels: Readonly<Record<string, string>>;
   readonly text: Readonly<Record<string, string>>;
   readonly references: Readonly<Record<string, SecretReference>>;
-  /** Makes it an image pull secret for this registry, out of its keys `username` and `password`. */
+  /** If set, the Secret is an image pull secret for this registry, built from the keys `username` and `password`. */
   readonly registry?: string;
   /** Keys whose values are generated once and then kept. */
   readonly passwords: readonly string[];

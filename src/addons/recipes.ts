@@ -13,7 +13,7 @@ import { podImages } from './pod-images.ts';
 import type { Recipe, RecipeProof } from './recipe.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 
-/** A feature whose version the file does not name gets the version in `running`, so that a newer Ichor upgrades nothing. */
+/** A feature without a pinned version keeps its version from `running`, so that upgrading Ichor upgrades no add-on. */
 export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = []): readonly Recipe[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;

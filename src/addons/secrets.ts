@@ -25,7 +25,7 @@ export function secretManifest(
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace, labels }, ...type, data };
 }
 
-/** A comparison must not use up a single-use value. */
+/** Resolves the Secret's values for a comparison. Skips ephemeral references, so that no single-use value is consumed. */
 export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSources, 'secret'>): Promise<Content> {
   return contentOf(secret, async (reference) => {
     if (reference.isEphemeral === true) throw new IchorError('secret-unavailable', 'its reference is ephemeral');

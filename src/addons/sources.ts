@@ -1,4 +1,4 @@
-/** The port to everything outside the cluster that an add-on is made from. */
+/** The interface to an add-on's external inputs: Helm, files, secrets and Git. */
 import type { RepositoryWants } from '../spec/gitops.ts';
 import type { SecretReference } from '../spec/model.ts';
 import type { GitFiles } from './git/held-chart.ts';

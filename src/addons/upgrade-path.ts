@@ -12,7 +12,7 @@ export interface VersionChange {
 /** Cilium's upgrade guide allows only consecutive minors, in both directions. Longhorn's pre-upgrade hook enforces the same. */
 const ONE_MINOR_AT_A_TIME: ReadonlySet<string> = new Set(['cilium', 'longhorn']);
 
-/** While these change, other pods may lose their network or their volumes. */
+/** Changing these add-ons may interrupt the network or volumes of other pods. */
 const NETWORK_AND_STORAGE: ReadonlySet<string> = new Set(['cni', 'longhorn', 'proxmox-csi', 'local-path']);
 
 export function disruptsPods({ name }: Recipe): boolean {

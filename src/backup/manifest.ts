@@ -1,4 +1,7 @@
-/** `manifest.json`, the last member of a backup. It lists the other members, and holds the metadata that a snapshot lacks. */
+/**
+ * The schema of `manifest.json`, the last file in a backup's tar. The manifest lists the other files, and holds metadata that a snapshot
+ * lacks.
+ */
 import * as z from 'zod';
 import { refuseNewerFormat } from '../base/format-version.ts';
 

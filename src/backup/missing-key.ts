@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { IchorError } from '../base/errors.ts';
 import { RetainedError, type BackupPlace } from './places/port.ts';
 
-/** The file is stored and intact, so a snapshot from another node would not help. */
+/** The backup was stored intact, but the bundle lacks a key. Retrying with another node's snapshot would not help. */
 export class MissingKeyError extends IchorError {
   constructor(location: string, bundle: string, key: string) {
     super(

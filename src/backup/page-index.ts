@@ -46,7 +46,7 @@ interface OpenPage {
   readonly parts: Buffer[];
 }
 
-/** etcd's values have at most 1.5 MiB unless that limit was raised. Bytes that only look like a header must not fill the memory. */
+/** Caps the memory used when random bytes look like a page header. By default, etcd's values are at most 1.5 MiB. */
 const MAX_PAGE_BYTES = 256 * 2 ** 20;
 const MAX_OPEN_PAGES = 64;
 const COLUMNS = 4;

@@ -1,4 +1,4 @@
-/** Gathers the parts that hardware, extensions and arguments add to an image, each with its reason. */
+/** Collects an image's components from its hardware profiles, extensions and kernel arguments, and records why each was added. */
 import { IchorError } from '../base/errors.ts';
 import { findExtension, shortName } from '../catalog/extensions/extensions.ts';
 import type { CatalogFinding } from '../catalog/finding.ts';

@@ -1,6 +1,6 @@
 /**
- * Compares the image that a node runs with the wanted one: version, schematic, extensions, kernel arguments. Pure; the plan makes upgrade
- * steps of the differences, since only an upgrade changes any of them.
+ * Compares a node's running image with its desired image: version, schematic, extensions and kernel arguments. Any difference requires an
+ * upgrade. Pure.
  */
 import { shortName } from '../catalog/extensions/extensions.ts';
 import { keyOf } from '../catalog/kernel-args/kernel-args.ts';
@@ -8,14 +8,14 @@ import { compareVersions, tagOf } from '../catalog/version.ts';
 import { schematicId, VANILLA_SCHEMATIC_ID, type Schematic } from '../talos/schematic/schematic.ts';
 import { parseInstallerImage } from './urls.ts';
 
-/** From the running state to the wanted one; all lists sorted. */
+/** The difference between the running list and the desired list. All entries are sorted. */
 export interface ListDiff {
   readonly added: readonly string[];
   readonly removed: readonly string[];
   readonly kept: readonly string[];
 }
 
-/** Rows of `ExtensionStatuses` that are no extensions. */
+/** Rows of `ExtensionStatuses` that are not real extensions. */
 const NOT_EXTENSIONS: readonly string[] = ['schematic', 'modules.dep'];
 
 /** Names with or without `siderolabs/`. */
@@ -68,7 +68,7 @@ export type DriftReason =
   | { readonly kind: 'config-only'; readonly configured: string };
 
 export interface ImageDrift {
-  /** Empty: the node runs the wanted image. Anything else takes an upgrade, also within one version. */
+  /** Empty if the node runs the desired image. Any reason requires an upgrade, even if the Talos version is unchanged. */
   readonly reasons: readonly DriftReason[];
   readonly extensions: ListDiff;
   readonly kernelArgs: ListDiff;
@@ -174,7 +174,7 @@ function reasonText(reason: DriftReason): readonly string[] {
       return [];
     case 'config-only':
       return [
-        `the config already names ${reason.configured}, but a config does not change the running system: it takes an upgrade`,
+        `the config already names ${reason.configured}, but a config does not change the running system: that takes an upgrade`,
       ];
   }
 }

@@ -1,4 +1,4 @@
-/** Describes the content of a schematic: for an id that somebody found in a config. */
+/** Describes the content of a schematic, so that users can look up an id found in a config. */
 import { extensionSource } from '../catalog/extensions/extension.ts';
 import { describeLookup, findExtension } from '../catalog/extensions/extensions.ts';
 import { findKernelArgument, isRemoval } from '../catalog/kernel-args/kernel-args.ts';
@@ -6,7 +6,7 @@ import { VANILLA_SCHEMATIC_ID } from '../talos/schematic/schematic.ts';
 import type { Schematic } from '../talos/schematic/schematic.ts';
 import type { ImagePart } from './image-request.ts';
 
-/** Known without asking a factory: ids that are in many runbooks. */
+/** The extensions of widely used schematic ids, which need no factory lookup. */
 const FAMILIAR: Readonly<Record<string, readonly string[]>> = {
   [VANILLA_SCHEMATIC_ID]: [],
   ce4c980550dd2ab1b17bbf2b08801c7eb59418eafe8f279833297925d67c7515: ['siderolabs/qemu-guest-agent'],

@@ -27,7 +27,7 @@ export async function answerError(response: Response, what: string): Promise<Ich
   switch (response.status) {
     case 400:
       return new IchorError('invalid-input', reason, {
-        hint: 'The factory refuses it; see `ichor image` for what the schematic holds.',
+        hint: 'The factory rejected the request. `ichor image` shows the content of the schematic.',
       });
     case 401:
     case 403:
@@ -44,7 +44,7 @@ export async function answerError(response: Response, what: string): Promise<Ich
       return new IchorError('failed', reason, {
         hint:
           response.status >= 500
-            ? 'Run it again; the factory may be busy or starting.'
+            ? 'Run the command again; the factory may be busy or starting.'
             : 'Check the address of the factory.',
       });
   }
@@ -60,7 +60,7 @@ export function transportError(reason: unknown, what: string, signal?: AbortSign
   if (signal?.aborted === true)
     return new IchorError('interrupted', `${what}: stopped`, {
       cause: reason,
-      hint: 'Run it again to continue; the downloaded part is kept.',
+      hint: 'Run the command again to continue; the downloaded part is kept.',
     });
   return new IchorError('unreachable', `${what}: ${innermost(reason)}`, {
     cause: reason,
@@ -79,7 +79,7 @@ async function ask(fetch: Fetch, url: string, init: RequestInit): Promise<Respon
 function redirected(from: string, location: string): string {
   const target = URL.canParse(location, from) ? new URL(location, from) : undefined;
   if (target === undefined || !/^https?:$/.test(target.protocol))
-    throw new IchorError('failed', `${from} redirects to ${location}, which is no web address`);
+    throw new IchorError('failed', `${from} redirects to ${location}, which is not an http or https URL`);
   if (from.startsWith('https:') && target.protocol === 'http:') {
     throw new IchorError('refused', `${from} redirects to ${target.href}, from https to http`, {
       hint: 'The download could be changed on the way: use an address that stays with https.',

@@ -44,7 +44,7 @@ test('a self-hosted factory and a mirror change the hosts', () => {
   expect(urls.installer).toMatch(/^nas\.example:5000\/factory\/metal-installer\//);
   expect(isPublicFactory('https://factory.talos.dev/')).toBe(true);
   expect(isPublicFactory('http://10.0.4.5:8080')).toBe(false);
-  expect(() => planImage({ ...BASE, factory: 'factory' })).toThrow(/is no http or https URL/);
+  expect(() => planImage({ ...BASE, factory: 'factory' })).toThrow(/is not an http or https URL/);
   expect(() => planImage({ ...BASE, factory: 'https://me:word@factory.lan' })).toThrow(
     /^the address of the Image Factory at factory\.lan has a login in it$/,
   );
@@ -184,7 +184,7 @@ test('the lint of extensions sees the platform', () => {
 test('a schematic id given by hand is used as it is; a wrong one is refused', () => {
   const plan = planImage({ ...BASE, schematic: QEMU, extensions: ['zfs'] });
   expect([plan.schematicId, plan.schematic]).toEqual([QEMU, undefined]);
-  expect(() => planImage({ ...BASE, schematic: 'latest' })).toThrow(/is no schematic id/);
+  expect(() => planImage({ ...BASE, schematic: 'latest' })).toThrow(/is not a schematic id/);
 });
 
 // @proves F1-43

@@ -128,7 +128,7 @@ export function wantedImages(cluster: Cluster): ReadonlyMap<string, WantedImage>
 export function wantedImage(plan: ImagePlan): WantedImage {
   const { talos, schematicId, schematicIdOlder, urls } = plan;
   const installer = parseInstallerImage(urls.installer);
-  // An installer that the spec names wins over the schematic that would have been made.
+  // An installer pinned in the cluster file overrides the computed schematic.
   const isNamed = installer.kind === 'factory' && installer.schematicId !== schematicId;
   const isPlain = installer.kind === 'factory' && installer.schematicId === VANILLA_SCHEMATIC_ID;
   const content = isPlain
@@ -218,7 +218,7 @@ export function factoryOf({ image }: NodeSpec): string {
   return image.factory ?? PUBLIC_FACTORY;
 }
 
-/** The subject of the consent to publish the node's schematic. */
+/** The host of the node's factory. The user names this host to consent to publishing the schematic. */
 export function factoryHost(node: NodeSpec): string {
   return new URL(factoryOf(node)).host;
 }

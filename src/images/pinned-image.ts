@@ -40,7 +40,8 @@ function pinOf({ image }: NodeSpec, patched: string | undefined): Pin | undefine
 function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Finding[] {
   const { name, image, boot } = node;
   const listed = unpinnedImageOf(cluster, node);
-  // A machine that always boots from the network runs its boot media, which are built from the lists.
+  // A pinned installer does not affect a node that always boots from the network: its boot media are built from the listed extensions and
+  // arguments.
   const runsLists = boot.persistent === true && image.schematic === undefined;
   if (runsLists || (id !== undefined && [listed.schematicId, listed.schematicIdOlder].includes(id))) return [];
   const at = (severity: Finding['severity'], key: string, message: string, hint: string): Finding =>
@@ -53,13 +54,13 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     );
   if (id === VANILLA_SCHEMATIC_ID && listed.extensions.length > 0) {
     const message = `\`${name}\` never gets ${listed.extensions.join(', ')}: ${what} is Talos without extensions`;
-    const hint = `Take ${what} out: Ichor then builds the image from the lists.`;
+    const hint = `Remove ${what}: Ichor then builds the image from the listed extensions and arguments.`;
     return [at(image.extensions.length > 0 ? 'error' : 'warning', 'extensions', message, hint)];
   }
   const board = listed.schematic?.overlay?.name;
   if (id === VANILLA_SCHEMATIC_ID && board !== undefined) {
     const message = `${what} is Talos without the boot files of ${board}: \`${name}\` may not boot after an install or upgrade`;
-    return [at('warning', 'overlay', message, `Take ${what} out: Ichor then builds the image with the overlay.`)];
+    return [at('warning', 'overlay', message, `Remove ${what}: Ichor then builds the image with the overlay.`)];
   }
   const isWritten = {
     // With a custom installer, the extension list describes its content and is compared with the running node.
@@ -67,14 +68,14 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     kernelArgs: image.kernelArgs.length > 0,
     overlay: image.overlay !== undefined,
   };
-  const hint = `To change the image, take ${what} out, and list all that it holds (\`ichor import cluster\` reads that from the nodes).`;
+  const hint = `To change the image, remove ${what}, and list everything that the image contains (\`ichor import cluster\` reads that from the nodes).`;
   return Object.entries(isWritten)
     .filter(([, written]) => written)
     .map(([key]) =>
       at(
         'warning',
         key,
-        `\`image.${key}\` does not change the installer of \`${name}\`: ${what} fixes its content`,
+        `\`image.${key}\` does not change the installer of \`${name}\`: ${what} determines the installer's content`,
         hint,
       ),
     );

@@ -119,8 +119,8 @@ interface SchematicParts {
 function identify(request: ImageRequest, parts: SchematicParts): Identified {
   if (request.schematic !== undefined) {
     if (!isSchematicId(request.schematic))
-      throw new IchorError('invalid-input', `${JSON.stringify(request.schematic)} is no schematic id`, {
-        hint: 'It has 64 hexadecimal digits; `ichor image id FILE` computes the id of a schematic file.',
+      throw new IchorError('invalid-input', `${JSON.stringify(request.schematic)} is not a schematic id`, {
+        hint: 'A schematic id has 64 hexadecimal digits; `ichor image id FILE` computes the id of a schematic file.',
       });
     return { schematicId: request.schematic };
   }

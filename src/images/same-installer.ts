@@ -1,4 +1,4 @@
-/** Tells from two references whether they name the same installer. No registry is asked: only the nodes need to reach it. */
+/** Compares two installer references without querying a registry, which may be reachable only from the nodes. */
 import { parseInstallerImage } from './urls.ts';
 
 export type InstallerVerdict = 'same' | 'differs' | 'unknown';

@@ -124,9 +124,13 @@ function pxeBase(target: ImageTarget): string {
 function checked(address: string): string {
   const url = URL.canParse(address) ? new URL(address) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
-    throw new IchorError('invalid-input', `the factory address ${JSON.stringify(address)} is no http or https URL`, {
-      hint: `The public one is ${PUBLIC_FACTORY}.`,
-    });
+    throw new IchorError(
+      'invalid-input',
+      `the factory address ${JSON.stringify(address)} is not an http or https URL`,
+      {
+        hint: `The public factory is ${PUBLIC_FACTORY}.`,
+      },
+    );
   }
   // Credentials would leak into messages and into the installer name in every machine config. Requests would not use them anyway.
   if (url.username !== '' || url.password !== '')

@@ -23,7 +23,7 @@ export interface NetbootImage {
 /** Paths under the server's root. */
 export type NetbootFiles =
   | { readonly kind: 'kernel'; readonly kernel: string; readonly initramfs: string }
-  /** Secure Boot takes nothing but a signed UKI, which has its own command line. */
+  /** Secure Boot accepts only a signed UKI, whose kernel command line is built in. */
   | { readonly kind: 'uki'; readonly uki: string };
 
 export interface BootTarget {
@@ -140,7 +140,7 @@ function refuseSecret(node: string, argument: string): void {
     'refused',
     `the kernel argument ${key} of ${node} carries ${isConfig ? 'a machine config' : 'a secret'}, but anybody on the network can read boot scripts`,
     {
-      hint: 'Leave it out: the machine waits in maintenance, and `ichor apply` sends its config over the encrypted Talos API.',
+      hint: 'Remove the argument: the machine waits in maintenance, and `ichor apply` sends its config over the encrypted Talos API.',
     },
   );
 }

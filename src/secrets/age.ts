@@ -96,7 +96,7 @@ export async function* decryptAgeStream(
       });
     throw new IchorError('invalid-input', `${file} cannot be decrypted: ${messageOf(cause)}`, {
       cause,
-      hint: 'It is cut off, damaged, or in text armor. Use another copy, or try `age --decrypt`.',
+      hint: 'The file is cut off, damaged, or in text armor. Use another copy, or try `age --decrypt`.',
     });
   }
 }

@@ -19,7 +19,7 @@ export interface CheckBundleOptions {
 }
 
 const DAY_MS = 86_400_000;
-/** An authority's rotation touches every machine; half a year is time to plan it. */
+/** Warn half a year before a CA expires, because its rotation affects every machine and needs planning. */
 const AUTHORITY_WARNING_MS: number = 180 * DAY_MS;
 
 export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions): readonly Finding[] {
@@ -47,7 +47,7 @@ export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string): v
     ({ rule }) => rule === 'bundle-certificate' || (rule === 'bundle-encryption-secret' && !hasOne),
   );
   if (problem !== undefined)
-    throw new IchorError('invalid-input', `Talos makes no configs from ${file}: ${problem.message}`);
+    throw new IchorError('invalid-input', `Talos cannot generate configs from ${file}: ${problem.message}`);
 }
 
 type Problem = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'> & { readonly path: string };
@@ -97,7 +97,7 @@ export function assertValidServiceAccountKey(bundle: SecretsBundle, file: string
   const [problem] = checkServiceAccount(bundle);
   if (problem === undefined) return;
   throw new IchorError('invalid-input', `${file}: ${problem.path}: ${problem.message}`, {
-    hint: 'Take the key from a backup, or from the config of a control plane: `ichor secrets import`. Tokens of a cluster that runs are signed with it.',
+    hint: 'Take the key from a backup, or from the config of a control plane: `ichor secrets import`. A running cluster signs its tokens with this key.',
   });
 }
 
@@ -128,7 +128,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
         ...byRule('bundle-key'),
         path: `${path}.key`,
         message: 'does not belong to the certificate beside it',
-        hint: 'Take both from the same backup; nodes would refuse everything signed with this key.',
+        hint: 'Restore the key and the certificate from the same backup; nodes would refuse everything signed with this key.',
       });
     }
     return problems;
@@ -148,7 +148,7 @@ function checkLifetime(
     return [{ ...byRule('bundle-expired'), path, message: `expired on ${day(facts.notAfter)}`, hint }];
   }
   if (facts.notBefore.getTime() > now.getTime()) {
-    const hint = 'Look at the clock of this machine, or of the one that made the bundle.';
+    const hint = 'Check the clock of this computer, and of the computer that created the bundle.';
     return [
       {
         ...byRule('bundle-not-yet-valid'),
@@ -164,7 +164,7 @@ function checkLifetime(
         ...byRule('bundle-expires'),
         path,
         message: `expires on ${day(facts.notAfter)}`,
-        hint: 'Plan its rotation.',
+        hint: 'Plan the rotation of this CA.',
       },
     ];
   }

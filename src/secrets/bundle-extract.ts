@@ -257,13 +257,13 @@ function bundleOf(found: ReadonlyMap<string, string>): SecretsBundle {
 
 function explain(file: string, machineType: string | undefined, text: string): string {
   if (machineType === 'worker') {
-    return `${file} is a worker. A worker knows the tokens and the certificates of the authorities, but no private key of any: those are on control planes only. Take a control plane, its config, or a backup of the bundle.`;
+    return `${file} is a worker. A worker has the tokens and CA certificates, but the private keys are on control planes only. Use a control plane, its config, or a backup of the bundle.`;
   }
   if (/\*{6}/.test(text)) {
     return `${file} was written with its secrets starred out. Read the config with a certificate of the role os:admin.`;
   }
-  if (machineType === undefined) return `${file} has no machine.type: it is a part of a config, not a whole one.`;
-  return `${file} is the config of a ${machineType} machine, but parts of the bundle are not in it. Take them from another control plane or a backup.`;
+  if (machineType === undefined) return `${file} has no machine.type: it is only a partial config.`;
+  return `${file} is the config of a ${machineType} machine, but lacks some secrets of the bundle. Get those secrets from another control plane or a backup.`;
 }
 
 function findMachineSecrets(value: unknown): Document | undefined {

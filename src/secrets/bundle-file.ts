@@ -124,7 +124,7 @@ function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: 
   return text.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => env[name] ?? '');
 }
 
-/** A bundle that is not on the disk yet: if it is never used, no file is left that looks like a cluster's keys. */
+/** A bundle that is not yet written to disk, so that an unused bundle leaves no stray key file. */
 export interface BundleDraft {
   /** `whole` rejects if the bundle cannot be encrypted as requested. */
   readonly bundle: PendingBundle;
@@ -172,7 +172,7 @@ function existsAlready(path: string): IchorError {
     'refused',
     `${path} exists already; a new bundle in its place would cut off the cluster that it belongs to`,
     {
-      hint: 'Use the bundle that is there, or give another path. If it is really of no use any more, remove it by hand.',
+      hint: 'Use the existing bundle, or give another path. If that bundle is no longer needed, remove it by hand.',
     },
   );
 }
@@ -182,7 +182,7 @@ export async function loadBundleThatExists(options: LoadBundleOptions): Promise<
   const loaded = await loadBundle(options);
   if (loaded !== undefined) return loaded;
   throw new IchorError('not-found', `there is no secrets bundle at ${options.path}`, {
-    hint: 'For a new cluster make one with `ichor secrets generate`; for one that runs, take it from a backup or from a control plane (`ichor secrets import`).',
+    hint: 'For a new cluster, create a bundle with `ichor secrets generate`. For a running cluster, get the bundle from a backup or from a control plane (`ichor secrets import`).',
   });
 }
 
@@ -225,7 +225,7 @@ async function encryptionFor(
     'secret-unavailable',
     `there is nobody to encrypt ${path} for: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Give a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` makes the key. --plaintext writes the file in the clear.',
+      hint: 'Give a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear.',
     },
   );
 }

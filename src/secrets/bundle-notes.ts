@@ -47,7 +47,7 @@ export function parseNotes(value: unknown, file: string): BundleNotes | undefine
       'unsupported',
       `${file}: its key "ichor" has format ${String(version)}; this Ichor reads ${VERSION}`,
       {
-        hint: 'A newer Ichor has written it: upgrade Ichor.',
+        hint: 'A newer Ichor wrote this file: upgrade Ichor.',
       },
     );
   const request = textAt(value, 'rotation', 'of');

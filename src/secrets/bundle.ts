@@ -124,7 +124,7 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
   if (!isRecord(value)) throw new IchorError('invalid-input', `${file} holds no secrets bundle`, { hint: BUNDLE_HINT });
   if ('sops' in value) {
     throw new IchorError('invalid-input', `${file} is encrypted with SOPS`, {
-      hint: 'Decrypt it first: ichor secrets decrypt, or sops decrypt.',
+      hint: 'Decrypt the file first: ichor secrets decrypt, or sops decrypt.',
     });
   }
   const { ichor, ...own } = value;
@@ -247,8 +247,8 @@ function base64(bytes: Uint8Array): string {
 function contractMinor(version: string): number {
   const match = /^v?1\.(\d+)(?:$|[.-])/.exec(version);
   if (match === null) {
-    throw new IchorError('invalid-input', `"${version}" is no Talos version`, {
-      hint: 'Write it like v1.13 or v1.13.9.',
+    throw new IchorError('invalid-input', `"${version}" is not a Talos version`, {
+      hint: 'Write the version like v1.13 or v1.13.9.',
     });
   }
   return Number(match[1]);

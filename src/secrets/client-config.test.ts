@@ -157,9 +157,9 @@ test('a file of the other kind is not written into', async () => {
   const options = { file: 'config', activate: true } as const;
   const talos = renderTalosconfig('a', ours);
 
-  expect(() => mergeKubeconfig(talos, entry, options)).toThrow('is no kubeconfig: it looks like a talosconfig');
+  expect(() => mergeKubeconfig(talos, entry, options)).toThrow('is not a kubeconfig: it looks like a talosconfig');
   expect(() => mergeTalosconfig(renderKubeconfig(entry), ours, { ...options, name: 'a' })).toThrow(
-    'is no talosconfig: it looks like a kubeconfig',
+    'is not a talosconfig: it looks like a kubeconfig',
   );
 });
 

@@ -1,6 +1,6 @@
 /**
- * Client certificates from the bundle. While a CA is rotated, one certificate must work on nodes that trust only the old CA, both, or only
- * the new one. So the new CA issues it, and it comes with a certificate in which the old CA vouches for the new one.
+ * Issues client certificates from the bundle. During a CA rotation, nodes trust the old CA, the new CA or both. The new CA therefore issues
+ * the certificate, and the chain includes the new CA cross-signed by the old one.
  */
 import type { Random } from '../base/system.ts';
 import { crossSign, issueKubernetesClientCertificate, issueTalosClientCertificate } from '../pki/issue.ts';

@@ -174,7 +174,7 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
     'secret-unavailable',
     `there is nobody to encrypt ${options.path} for: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Give the public half of a key with --age age1…, or write a .sops.yaml.',
+      hint: 'Give a public key with --age age1…, or write a .sops.yaml.',
     },
   );
 }

@@ -116,7 +116,7 @@ function parseIdentities(text: string): {
         ? 'a plugin identity, which only sops can use'
         : word.startsWith('AGE-SECRET-KEY-')
           ? DAMAGED
-          : 'text that is no key',
+          : 'text that is not a key',
     );
   return { keys, others: [...new Set(others)] };
 }

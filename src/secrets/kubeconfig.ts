@@ -1,6 +1,6 @@
 /**
- * The administrator's kubeconfig: made from the bundle without a node, written as talosctl writes it, and merged into a person's
- * own file.
+ * Generates the admin kubeconfig from the bundle, without contacting a node. Writes it in talosctl's format, or merges it into the user's
+ * kubeconfig.
  */
 import { delimiter, join } from 'node:path';
 import { isMap, isSeq, type YAMLMap } from 'yaml';
@@ -83,7 +83,10 @@ export function renderKubeconfig(entry: KubeconfigEntry): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Cluster, user and context of the same cluster are renewed in place, and their other keys stay; other entries are not touched. */
+/**
+ * Merges the entry into a kubeconfig. Existing entries for this cluster are updated in place and keep their extra fields. Other entries are
+ * unchanged.
+ */
 export function mergeKubeconfig(
   existing: string | undefined,
   entry: KubeconfigEntry,
@@ -94,8 +97,8 @@ export function mergeKubeconfig(
   }
   const document = openForMerge(existing, options.file);
   if (isMap(document.get('contexts', true)))
-    throw new IchorError('invalid-input', `${options.file} is no kubeconfig: it looks like a talosconfig`, {
-      hint: 'Name another file with --to. `ichor talosconfig` writes into this one.',
+    throw new IchorError('invalid-input', `${options.file} is not a kubeconfig: it looks like a talosconfig`, {
+      hint: 'Name another file with --to. To update this file, run `ichor talosconfig`.',
     });
   const lists = {
     clusters: listOf(document, 'clusters'),

@@ -32,7 +32,7 @@ describe('the check before a commit', () => {
     expect(findings[0]).toMatchObject({
       severity: 'error',
       where: { file: 'secrets.yaml', line: 5, column: 21 },
-      hint: 'Encrypt it: ichor secrets encrypt secrets.yaml',
+      hint: 'Encrypt the file: ichor secrets encrypt secrets.yaml',
     });
     expect(createRedactor(secretValuesOf(bundle)).holdsSecret(JSON.stringify(findings))).toBe(false);
     expect(checkPlaintextSecrets([{ path: 'secrets.sops.yaml', text: encrypted }])).toEqual([]);

@@ -62,7 +62,7 @@ const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonl
 ];
 
 function checkFile({ path, text }: TrackedFile): Finding[] {
-  // `.sops.yaml` itself has the rules of encryption, and everybody may read it.
+  // The pattern excludes `.sops.yaml` itself, which holds only encryption rules and is not secret.
   const isEncryptedByName = /.\.sops\.(?:ya?ml|json|env)$/.test(basename(path));
   const hits = [
     ...PATTERNS.flatMap(({ rule, what, pattern }) =>
@@ -89,7 +89,7 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
 function keysIn(text: string): Hit[] {
   const hits: Hit[] = [];
   for (const match of text.matchAll(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----/g)) {
-    // The header alone, as in a document about keys, is no key.
+    // Ignore a PEM header without key data, as found in documentation.
     const isKey = /^[\s\\nr]*(?:[A-Za-z0-9+/]{16,})/.test(text.slice(match.index + match[0].length));
     if (isKey) hits.push({ offset: match.index, rule: 'plaintext-key', what: 'a private key' });
   }
@@ -110,10 +110,10 @@ function describe(text: string): string | undefined {
 }
 
 function hintFor(path: string, whole: string | undefined): string {
-  if (whole === 'a secrets bundle') return `Encrypt it: ichor secrets encrypt ${shellWord(path)}`;
+  if (whole === 'a secrets bundle') return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
   if (whole !== undefined)
-    return `It can be made again from the secrets bundle: git rm --cached ${shellWord(path)}, and add it to .gitignore.`;
-  return 'Move it into an encrypted file and refer to it from there. If it was ever pushed, make a new one.';
+    return `The file can be regenerated from the secrets bundle. Run git rm --cached ${shellWord(path)}, and add the file to .gitignore.`;
+  return 'Move the secret into an encrypted file, and use a reference instead. If the secret was ever pushed, rotate it.';
 }
 
 function positionAt(file: string, text: string, offset: number): SourcePosition {

@@ -36,7 +36,7 @@ export function createSecretResolver(options: SecretResolverOptions): SecretReso
     const value = await readReference(reference, options, open);
     if (value.trim() === '') {
       throw new IchorError('secret-unavailable', `the secret ${describeReference(reference)} is empty`, {
-        hint: 'An empty secret is never handed on. Fill it in, or remove the reference.',
+        hint: 'Ichor does not accept empty secrets. Set a value, or remove the reference.',
       });
     }
     values.push(value);
@@ -70,8 +70,8 @@ export interface Unresolved {
 }
 
 /**
- * Placeholders that nobody filled in: a template's variable that was sent to a machine unchanged (a quoted heredoc did that to a real
- * cluster). Positions count from 1.
+ * Finds unsubstituted `${NAME}` placeholders, which would reach a machine as literal text (a quoted heredoc caused this on a real cluster).
+ * Positions count from 1.
  */
 export function findUnresolved(text: string): readonly Unresolved[] {
   const found: Unresolved[] = [];
@@ -94,7 +94,7 @@ async function readReference(
     case 'env': {
       const value = options.env[reference.name];
       if (value === undefined)
-        throw unavailable('the variable is not set', `Set it for this run: ${reference.name}=… ichor …`);
+        throw unavailable('the variable is not set', `Set the variable for this run: ${reference.name}=… ichor …`);
       return value;
     }
     case 'file': {
@@ -109,14 +109,17 @@ async function readReference(
       const value = path === undefined ? undefined : readSopsValue(file, path);
       if (value !== undefined) return value;
       const keys = [...new Set(file.values.map(({ leaf }) => leaf.path.join('.')))];
-      throw unavailable('the file has no single value under that key', `It has: ${keys.slice(0, 20).join(', ')}.`);
+      throw unavailable(
+        'the file has no single value under that key',
+        `The file has: ${keys.slice(0, 20).join(', ')}.`,
+      );
     }
     case 'exec': {
       try {
         return withoutLineEnd(await options.exec(reference.command));
       } catch {
-        // The output of the command may be the secret itself: neither it nor Node's error with it is passed on.
-        throw unavailable('the command failed', 'Run it by hand to see why; its output is not shown here.');
+        // Discard the error: it includes the command's output, which may be the secret.
+        throw unavailable('the command failed', 'Run that command by hand to see why; its output is not shown here.');
       }
     }
   }
@@ -141,7 +144,7 @@ function pathOf(path: string, options: SecretResolverOptions): string {
   return isAbsolute(path) ? path : join(options.folder, path);
 }
 
-/** Editors and `echo` end a file with a line end that is no part of the secret. */
+/** Strips the trailing newline that editors and `echo` add. */
 function withoutLineEnd(text: string): string {
   return text.replace(/\r?\n$/, '');
 }

@@ -1,4 +1,4 @@
-/** Replaces the content of a bundle file in one atomic write. It stays protected as it was: the same keys open it. */
+/** Atomically replaces the content of a bundle file, keeping its encryption and recipients. */
 import { IchorError } from '../base/errors.ts';
 import type { Random } from '../base/system.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -48,7 +48,7 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
     const rule = await findCreationRule(path, readOptionalFile);
     if (rule !== undefined) return encryptAge(plain, { recipients: rule.recipients, armor: true });
     throw new IchorError('refused', `${path} is an age file, which does not name its recipients`, {
-      hint: 'Nothing was changed. List them in a .sops.yaml beside it, so that Ichor can encrypt it again.',
+      hint: 'Nothing was changed. List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.',
     });
   }
   const isOfVals = hasValsReferences(present);

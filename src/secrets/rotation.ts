@@ -47,7 +47,7 @@ async function newSecret(
   const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
   if (crt === undefined) return { key: encodePem(await generateKey(algorithm)) };
   const [organization] = inspectCertificate(decodePem(crt)).organization;
-  // Two CAs are trusted at once for a while, and TLS libraries look an issuer up by its name.
+  // Give the new CA a unique name: both CAs are trusted during the rotation, and TLS libraries look up issuers by name.
   const commonName = `${name}-${Buffer.from(random.bytes(4)).toString('hex')}`;
   // Backdate the CA by an hour, so that a node with a slow clock accepts it.
   const since = new Date(now.getTime() - 3_600_000);

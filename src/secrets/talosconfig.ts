@@ -1,6 +1,6 @@
 /**
- * The Talos client configuration: made from the bundle without a node, read, written as talosctl writes it, and merged into a
- * person's own file.
+ * Generates a talosconfig from the bundle, without contacting a node. Also parses talosconfigs, writes them in talosctl's format, and merges
+ * them into the user's file.
  */
 import { isRecord } from '../base/record.ts';
 import { join } from 'node:path';
@@ -74,7 +74,7 @@ export function parseTalosconfig(text: string, file: string): Talosconfig {
   const source = readYaml(text, file);
   const value: unknown = source.document.toJS();
   if (!isRecord(value) || !isRecord(value['contexts'])) {
-    throw new IchorError('invalid-input', `${file} is no talosconfig: it has no contexts`, {
+    throw new IchorError('invalid-input', `${file} is not a talosconfig: it has no contexts`, {
       where: positionOf(source, ['contexts']),
     });
   }
@@ -107,8 +107,8 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
   const document = openForMerge(existing, options.file);
   const present: unknown = document.toJS()?.contexts ?? {};
   if (Array.isArray(present))
-    throw new IchorError('invalid-input', `${options.file} is no talosconfig: it looks like a kubeconfig`, {
-      hint: 'Name another file with --to. `ichor kubeconfig` writes into this one.',
+    throw new IchorError('invalid-input', `${options.file} is not a talosconfig: it looks like a kubeconfig`, {
+      hint: 'Name another file with --to. To update this file, run `ichor kubeconfig`.',
     });
   const known = (name: string): unknown => (isRecord(present) ? present[name] : undefined);
   const { name, change } = chooseContextName(options, (candidate) => authorityState(known(candidate), context.ca));
@@ -150,7 +150,7 @@ export function requireHome(env: Readonly<Record<string, string | undefined>>): 
   const home = env['HOME'] ?? env['USERPROFILE'];
   if (home !== undefined && home !== '') return home;
   throw new IchorError('invalid-input', 'there is no home directory to find the file in (HOME is not set)', {
-    hint: 'Give the path by a flag.',
+    hint: 'Set HOME, or pass the path with a flag.',
   });
 }
 
@@ -177,7 +177,7 @@ export function chooseContextName(
     'refused',
     `${options.file} has "${name}" already, and it belongs to another cluster: its authority is not this cluster's`,
     {
-      hint: 'If the CA was rotated, or that cluster is gone, run it again with --replace: Ichor tries both credentials first. Else name another file with --to, or give one of the two another name.',
+      hint: 'If the CA was rotated, or that cluster is gone, run the command again with --replace: Ichor tries both credentials first. Otherwise name another file with --to, or rename one of the two contexts.',
     },
   );
 }

@@ -29,8 +29,8 @@ export function readYaml(text: string, file: string): YamlSource {
         where: { file, line, column: col },
         hint:
           first.code === 'MULTIPLE_DOCS'
-            ? 'Give a file of one document.'
-            : 'Look at the indentation and quotes around that place.',
+            ? 'Use a file with a single YAML document.'
+            : 'Check the indentation and quotes near that line.',
       },
     );
   }

@@ -159,7 +159,7 @@ test('kernel and initramfs of a version are downloaded and hashed themselves, ag
   );
 
   expect(again).toMatchObject({ wasCached: false, sha256: kernel.sha256 });
-  expect(() => checksumFor(list, 'vmlinuz')).toThrow(/none for vmlinuz/);
+  expect(() => checksumFor(list, 'vmlinuz')).toThrow(/no entry for vmlinuz/);
   expect((await fresh.list()).map(({ url }) => url)).toEqual([urls.kernel]);
   expect(await readdir(join(folder, 'fresh', 'blobs'))).toHaveLength(1);
 });

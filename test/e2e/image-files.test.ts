@@ -87,7 +87,7 @@ describe('ichor image download', () => {
 
     const second = await sandbox.run(['image', 'download', 'cp-1', '--to', 'talos.iso', '--output', 'json']);
 
-    expect([stopped.code, stopped.stderr]).toEqual([130, expect.stringContaining('Run it again')]);
+    expect([stopped.code, stopped.stderr]).toEqual([130, expect.stringContaining('Run the command again')]);
     expect(second.code, second.stderr).toBe(0);
     expect(sha256(sandbox.path('talos.iso'))).toBe(JSON.parse(second.stdout).sha256);
     expect(factory.requests.slice(asked).filter((request) => request.endsWith('.iso'))).toHaveLength(1);
@@ -126,7 +126,7 @@ describe('ichor image download', () => {
     const { code, stderr } = await sandbox.run(['image', 'download', 'cp-1']);
 
     expect(code).toBe(3);
-    expect(stderr).toMatch(/metal-amd64\.iso.*bytes, too few for ISO image/s);
+    expect(stderr).toMatch(/metal-amd64\.iso.*bytes, too few for a valid ISO image/s);
   });
 });
 
@@ -194,8 +194,8 @@ describe('ichor image bundle', () => {
   });
 
   it.each([
-    [['serve', 'bundle'], 'is no bundle'],
-    [['verify', 'bundle'], 'is no bundle'],
+    [['serve', 'bundle'], 'is not a bundle'],
+    [['verify', 'bundle'], 'is not a bundle'],
     [['serve', 'bundle', '--listen', '8080'], 'is not an address with a port'],
   ])('%j: %s', async (args, why) => {
     const { code, stderr } = await sandbox.run(['image', 'bundle', ...args]);

@@ -118,7 +118,7 @@ function filledFrom(values: Fields, written: Fields, { path, open }: Filling): F
   );
 }
 
-/** Keys only: values may be secrets. */
+/** Lists the keys whose values differ. The values are omitted because they may be secrets. */
 function differentKeys(written: Fields, held: Fields, path: string): readonly string[] {
   return Object.entries(written).flatMap(([key, value]) => {
     const place = path === '' ? key : `${path}.${key}`;

@@ -1,6 +1,6 @@
 /**
- * The GitOps repository as text files: from a checkout on this computer, or fetched by `git` into a folder that is removed again. No secret goes to
- * the disk or into arguments: a password goes to git's own helper by the environment, a key to an ssh-agent that lives as long as the fetch.
+ * Reads the GitOps repository's text files from a local checkout or a temporary `git` fetch. Secrets never reach the disk or command
+ * arguments: a password goes to a credential helper through the environment, and an SSH key to a temporary ssh-agent.
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ export interface GitFetchOptions {
 }
 
 const LONGEST_FETCH_MS = 60_000;
-/** Larger files are taken for data: values and manifests are far smaller. */
+/** Larger files are skipped, since Helm values and manifests are far smaller. */
 const LARGEST_FILE = 1024 * 1024;
 
 /** Reads the work tree, including uncommitted changes. */
@@ -126,7 +126,7 @@ async function sshSettings(
   await new Promise<void>((resolve, reject) => {
     agent.stdout.once('data', () => resolve());
     agent.once('error', () => reject(new Error('there is no `ssh-agent` on the PATH, which `sshKey` needs')));
-    agent.once('exit', () => reject(new Error('ssh-agent ended at once')));
+    agent.once('exit', () => reject(new Error('ssh-agent exited right after it started')));
   });
   const own = { SSH_AUTH_SOCK: socket };
   await run('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input: `${sshKey.trimEnd()}\n` });

@@ -1,4 +1,4 @@
-/** The port to Helm. One command runs on this computer, in a pod, or in the simulator. */
+/** The interface for running a Helm command: locally, in a pod, or in the simulator. */
 import { IchorError } from '../../base/errors.ts';
 import type { Fields } from '../../base/record.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
@@ -36,15 +36,15 @@ export function helmFailure(command: HelmCommand, output: string): IchorError {
   const code = API_OUTAGE.test(said) ? 'unreachable' : 'failed';
   if (args[0] === 'uninstall')
     return new IchorError(code, message, {
-      hint: 'Check the Jobs and events of its namespace. Then run the same command again to finish the removal.',
+      hint: 'Check the Jobs and events in the namespace of the release. Then run the same command again to finish the removal.',
     });
   if (changesCluster(command)) return new IchorError(code, message);
   return new IchorError('failed', message, {
-    hint: 'Nothing of it was applied. Check the version and the values, and whether the repository can be reached.',
+    hint: 'The chart was not applied. Check the version and the values, and whether the repository can be reached.',
   });
 }
 
-/** Helm and the API server quote whole objects and single values in their errors. */
+/** Redacts secrets from error output, in which Helm and the API server quote objects and values. */
 function withoutSecrets(output: string, values: Fields = {}): string {
   const secrets: string[] = [];
   JSON.stringify(values, (key, value: unknown) => {

@@ -91,7 +91,7 @@ function environmentFor(env: Environment, access: ApiAccess | undefined): Enviro
   const direct = [env['NO_PROXY'] || env['no_proxy'], socketKey(socket.host, socket.port)];
   return {
     ...kept,
-    // A password must not be written into the kubeconfig.
+    // A proxy URL with a password goes into the environment, to keep the password out of the kubeconfig file.
     ...(proxy?.includes('@') === true && { HTTPS_PROXY: proxy }),
     ...(proxy === undefined && { NO_PROXY: direct.filter(Boolean).join() }),
     ICHOR_HELM_CREDENTIAL: JSON.stringify({ apiVersion: CREDENTIAL_API, kind: 'ExecCredential', status }),

@@ -9,7 +9,7 @@ import { RECORDS } from '../../kubernetes/records.ts';
 
 const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
 
-/** Later revisions inherit the label, so it proves something only for the revision that it names. */
+/** True if Ichor created this revision. Later revisions inherit Ichor's label, so the label must match the revision number. */
 export function isIchorsRevision(release: HelmRelease): boolean {
   return (
     release.secret.metadata.labels?.[RECORDS.revision.name] === String(release.revision) || isLegacyRecord(release)
@@ -69,7 +69,7 @@ export async function removeRecords(server: ObjectServer, place: NamespacedName,
     await server.remove(addressOf(secret), secret.metadata.uid, { signal });
 }
 
-/** The Helm program keeps records beside the release's objects, and Flux looks for them in `storageNamespace`. */
+/** Moves a release's records to another namespace. The Helm CLI expects the records in the release's namespace, and Flux in `storageNamespace`. */
 export async function moveRecords(
   server: ObjectServer,
   from: NamespacedName,

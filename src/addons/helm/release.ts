@@ -25,7 +25,7 @@ export interface HelmRun {
 
 export interface Upgrade {
   readonly order: ChartRequest;
-  /** A keyed digest of the order and of a local chart's files. */
+  /** A keyed digest of the chart request and of a local chart's files. */
   readonly digest: string;
   /** The objects of the new revision, as the cluster has them now. */
   readonly objects: readonly FoundObject[];
@@ -51,10 +51,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   await helm(upgradeCommand(order, labels), session, signal);
   const release = runningRevision(await readHelmHistory(server, place, { signal }));
   if (release?.status !== 'deployed' || !isIchorsRevision(release))
-    throw new IchorError(
-      'failed',
-      `Helm has ended, but the release ${place.name} has no deployed revision ${revision}`,
-    );
+    throw new IchorError('failed', `Helm finished, but the release ${place.name} has no deployed revision ${revision}`);
   await restoreObjects(release, new Set([...claimed, ...upgrade.overwritten]), run);
   await moveRecords(server, place, order.storage ?? place.namespace, signal);
 }
@@ -120,8 +117,8 @@ async function recover(order: ChartRequest, place: NamespacedName, run: HelmRun)
 }
 
 /**
- * Applies these objects as the release has them. A repair thus makes no revision and no new certificate. It also reaches CRDs and custom
- * objects, which Helm compares only with its own record.
+ * Reapplies the given objects from the release's manifest, without Helm, so a repair creates no revision and no new certificate. This also
+ * repairs CRDs and custom objects, whose live state Helm ignores.
  */
 export async function restoreObjects(
   release: HelmRelease,

@@ -27,7 +27,7 @@ const CONNECTION_HINTS: readonly (readonly [RegExp, string])[] = [
 
 /** The first pattern that matches the status and the error code gives the hint. */
 const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/^(429|503)/, 'The store throttles requests or is unavailable, also after several pauses. Try again later.'],
+  [/^(429|503)/, 'The store is still throttling requests or unavailable after several retries. Try again later.'],
   [/RequestTimeTooSkewed/, 'The clocks of this computer and the store differ. Correct the wrong one.'],
   [/^507|Quota|StorageFull/, 'The bucket is full. Raise its quota, or run `ichor backup prune`.'],
   [/InvalidObjectState/, 'The object is in an archive storage class. Restore it in the store first.'],

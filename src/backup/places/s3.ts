@@ -1,4 +1,4 @@
-/** Backups under a prefix of an S3 bucket, addressed in path style, which AWS and self-hosted stores all take. */
+/** Stores backups under a prefix of an S3 bucket. Uses path-style URLs, which both AWS and self-hosted stores accept. */
 import { createHash } from 'node:crypto';
 import { S3mini, S3ServiceError, type UploadPart } from 's3mini';
 import { IchorError } from '../../base/errors.ts';

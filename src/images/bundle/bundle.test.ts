@@ -131,7 +131,7 @@ test('a boot asset with another checksum than its factory publishes is not taken
 
   await expect(
     exportBundle(world(publishing), { folder: join(folder, 'bundle'), plans: [METAL], assets: ['kernel'] }),
-  ).rejects.toThrow(/has the sha256 [0-9a-f]+, and 0+ is published/);
+  ).rejects.toThrow(/has the sha256 [0-9a-f]+, but the published checksum is 0+/);
 });
 
 test('a layer that was damaged in the folder is fetched again', async () => {
@@ -158,7 +158,7 @@ test('a layer with other content than its digest says is not kept', async () => 
       architectures: ['amd64'],
       insecure: ['factory.test'],
     }),
-  ).rejects.toThrow(/gave content of another digest/);
+  ).rejects.toThrow(/returned content with the wrong digest/);
   expect((await readdir(join(target, 'blobs'))).filter((name) => name.includes('partial'))).toEqual([]);
 });
 
@@ -234,6 +234,6 @@ test.each([
   expect(parseImageReference(text)).toEqual(expected);
 });
 
-test.each(['', 'a b', 'ghcr.io/UPPER', 'http://x/y'])('%j is no image reference', (text) => {
-  expect(() => parseImageReference(text)).toThrow(/is no image reference/);
+test.each(['', 'a b', 'ghcr.io/UPPER', 'http://x/y'])('%j is not an image reference', (text) => {
+  expect(() => parseImageReference(text)).toThrow(/is not an image reference/);
 });

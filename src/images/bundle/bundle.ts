@@ -44,9 +44,9 @@ export async function readBundle(folder: string): Promise<Bundle> {
     return bundle.parse(stored);
   } catch (reason) {
     if (reason instanceof NewerFormatError) throw reason;
-    throw new IchorError('not-found', `${folder} is no bundle: ${messageOf(reason).slice(0, 160)}`, {
+    throw new IchorError('not-found', `${folder} is not a bundle: ${messageOf(reason).slice(0, 160)}`, {
       cause: reason,
-      hint: 'It is made by `ichor image bundle create`.',
+      hint: 'Create a bundle with `ichor image bundle create`.',
     });
   }
 }

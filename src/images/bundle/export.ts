@@ -21,7 +21,7 @@ export type BundledAssetName = Extract<
 
 export interface BundleRequest {
   readonly folder: string;
-  /** One for each kind of node. */
+  /** One image plan for each kind of node. */
   readonly plans: readonly ImagePlan[];
   /** The boot assets to include for each plan. */
   readonly assets: readonly BundledAssetName[];

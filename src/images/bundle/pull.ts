@@ -101,7 +101,7 @@ async function readManifest(registry: Registry, reference: string, options: Pull
   const bytes = Buffer.from(await response.arrayBuffer());
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   if (reference.startsWith('sha256:') && reference !== `sha256:${sha256}`)
-    throw new IchorError('failed', `${url} gave content of another digest, sha256:${sha256}`);
+    throw new IchorError('failed', `${url} returned content with the wrong digest, sha256:${sha256}`);
   const content = document.parse(JSON.parse(bytes.toString('utf8')));
   await mkdir(join(options.folder, 'blobs'), { recursive: true });
   await writeFile(blobPath(options.folder, sha256), bytes);
@@ -126,8 +126,8 @@ async function fetchBlob(registry: Registry, { digest, size }: Descriptor, optio
   const actual = await hashFile(partial, 'sha256');
   if (actual !== sha256) {
     await discardPartial(partial);
-    throw new IchorError('failed', `${url} gave content of another digest, sha256:${actual}`, {
-      hint: 'Nothing of it was kept.',
+    throw new IchorError('failed', `${url} returned content with the wrong digest, sha256:${actual}`, {
+      hint: 'The download was discarded.',
     });
   }
   await rename(partial, path);

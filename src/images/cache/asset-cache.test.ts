@@ -63,9 +63,9 @@ test('kernel, initramfs and ISO are downloaded once, judged and kept by content'
 
 // @proves S2-14
 test.each<[string, FactoryFault, RegExp]>([
-  ['a 9-byte file', { kind: 'content', content: 'not found' }, /has 9 bytes, too few for ISO image \("not found"\)/],
+  ['a 9-byte file', { kind: 'content', content: 'not found' }, /has 9 bytes, too few for a valid ISO image \("not found"\)/],
   ['a web page', { kind: 'web-page' }, /has \d+ bytes, too few/],
-  ['text as long as an image', { kind: 'content', content: 'x'.repeat(2 ** 21) }, /is no ISO image but text/],
+  ['text as long as an image', { kind: 'content', content: 'x'.repeat(2 ** 21) }, /is not a valid ISO image: it is text/],
 ])('%s is refused, and nothing is left to be found or continued', async (_name, fault, message) => {
   failOnce(fault);
 
@@ -76,7 +76,7 @@ test.each<[string, FactoryFault, RegExp]>([
 });
 
 test('a kernel is no initramfs: the type is judged by content, not by name', async () => {
-  await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(/is no initramfs but a kernel/);
+  await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(/is not a valid initramfs: it is a kernel/);
 });
 
 // @proves S4-28
@@ -87,7 +87,7 @@ test('one flipped bit is found by the published checksum, sha256 or sha512, and 
     failOnce({ kind: 'flip', atByte: 1_000_000 });
 
     await expect(cache.get({ url: KERNEL, checksum })).rejects.toThrow(
-      new RegExp(`has the ${algorithm} [0-9a-f]+, and ${checksum.hex.toLowerCase()} is published`),
+      new RegExp(`has the ${algorithm} [0-9a-f]+, but the published checksum is ${checksum.hex.toLowerCase()}`),
     );
     expect(await cache.find(KERNEL)).toBeUndefined();
     expect((await cache.get({ url: KERNEL, checksum })).sizeBytes).toBe(good.length);
@@ -98,7 +98,7 @@ test('one flipped bit is found by the published checksum, sha256 or sha512, and 
 test('a kept file with another checksum than the one asked for is not given out', async () => {
   await cache.get({ url: KERNEL });
   await expect(cache.get({ url: KERNEL, checksum: { algorithm: 'sha256', hex: '0'.repeat(64) } })).rejects.toThrow(
-    /is published/,
+    /published checksum is/,
   );
 });
 

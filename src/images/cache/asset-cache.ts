@@ -59,7 +59,10 @@ export interface AssetCache {
   list(): Promise<readonly CachedAsset[]>;
 }
 
-/** Has no version on purpose: the file is verified by its hash at each use, and an entry that cannot be read only causes a new download. */
+/**
+ * A cache index entry. It needs no format version: the file's hash is verified at each use, and an unreadable entry only causes a new
+ * download.
+ */
 const entry = z.object({
   url: z.string(),
   sha256: z.string(),
@@ -161,7 +164,7 @@ async function fetchAsset(options: AssetCacheOptions, request: AssetRequest): Pr
   if (problem !== undefined) {
     await discardPartial(partial);
     throw new IchorError('failed', `${url} ${problem}`, {
-      hint: 'Nothing of it was kept. Look at the address in a browser: the factory may say there what is wrong.',
+      hint: 'The download was discarded. Open the URL in a browser to see whether the factory reports an error.',
     });
   }
   const sha256 = await hashFile(partial, 'sha256');
@@ -185,7 +188,7 @@ async function problemOf(
   const actual = await hashFile(path, algorithm);
   return actual === hex.toLowerCase()
     ? undefined
-    : `has the ${algorithm} ${actual}, and ${hex.toLowerCase()} is published`;
+    : `has the ${algorithm} ${actual}, but the published checksum is ${hex.toLowerCase()}`;
 }
 
 /** Stores the blob, then its index entry. Both writes are atomic. */

@@ -17,8 +17,8 @@ export async function hashFile(path: string, algorithm: Checksum['algorithm']): 
 }
 
 /**
- * The checksum of `file` in a list as `sha256sum` and `sha512sum` write it. Matches on the published name, which is why the file
- * is looked up here and never renamed before. A list without that name is an error: it would verify nothing.
+ * Finds the checksum of `file` in the output of `sha256sum` or `sha512sum`. `file` must be the published name. Throws if the list lacks that
+ * name, since nothing would be verified.
  */
 export function checksumFor(list: string, file: string): Checksum {
   for (const line of list.split('\n')) {
@@ -28,7 +28,7 @@ export function checksumFor(list: string, file: string): Checksum {
     if (path.split('/').at(-1) === file)
       return { algorithm: hex.length === 64 ? 'sha256' : 'sha512', hex: hex.toLowerCase() };
   }
-  throw new IchorError('not-found', `the list of checksums has none for ${file}`, {
-    hint: 'Look it up under the name it was published with.',
+  throw new IchorError('not-found', `the checksum list has no entry for ${file}`, {
+    hint: 'Use the name under which the file was published.',
   });
 }

@@ -31,7 +31,7 @@ test.each([
 
 test('a file that ends inside its head does not pass', () => {
   expect(headProblem(Buffer.from('MZ'), 2, 'uki')).toMatch(/has 2 bytes/);
-  expect(headProblem(Buffer.from('MZ'), 2 ** 21, 'uki')).toMatch(/is no unified kernel image/);
+  expect(headProblem(Buffer.from('MZ'), 2 ** 21, 'uki')).toMatch(/is not a valid unified kernel image/);
 });
 
 const SUMS = `${'a'.repeat(128)}  _out/vmlinuz-amd64\n${'B'.repeat(64)} *initramfs-amd64.xz\n`;
@@ -40,5 +40,5 @@ const SUMS = `${'a'.repeat(128)}  _out/vmlinuz-amd64\n${'B'.repeat(64)} *initram
 test('a checksum is looked up under the published name; a list without it is an error', () => {
   expect(checksumFor(SUMS, 'vmlinuz-amd64')).toEqual({ algorithm: 'sha512', hex: 'a'.repeat(128) });
   expect(checksumFor(SUMS, 'initramfs-amd64.xz')).toEqual({ algorithm: 'sha256', hex: 'b'.repeat(64) });
-  expect(() => checksumFor(SUMS, 'vmlinuz')).toThrow(/has none for vmlinuz/);
+  expect(() => checksumFor(SUMS, 'vmlinuz')).toThrow(/has no entry for vmlinuz/);
 });

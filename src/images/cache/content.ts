@@ -33,8 +33,8 @@ export async function contentProblem(path: string, kind: AssetKind): Promise<str
 }
 
 export function headProblem(head: Buffer, sizeBytes: number, kind: AssetKind): string | undefined {
-  if (sizeBytes < SMALLEST[kind]) return `has ${sizeBytes} bytes, too few for ${nameOf(kind)}${quoteOf(head)}`;
-  return isOfKind(head, kind) ? undefined : `is no ${nameOf(kind)} but ${describe(head)}`;
+  if (sizeBytes < SMALLEST[kind]) return `has ${sizeBytes} bytes, too few for a valid ${nameOf(kind)}${quoteOf(head)}`;
+  return isOfKind(head, kind) ? undefined : `is not a valid ${nameOf(kind)}: it is ${describe(head)}`;
 }
 
 /** The kind of a factory's file, by its name in the URL. */

@@ -1,4 +1,4 @@
-/** A disk budget as one line of characters, with a legend: for terminals. Plain text; colours are the caller's. */
+/** Renders a disk budget as a one-line bar with a legend. The output is plain text; the caller adds colours. */
 import { bothUnits } from '../../base/byte-size.ts';
 import type { BudgetPartition, DiskBudget } from './budget.ts';
 
@@ -57,7 +57,7 @@ function grouped(budget: DiskBudget): readonly Part[] {
   ];
 }
 
-/** The bar of an over-committed disk shows what was wanted, and so goes past the end. */
+/** The size to draw. On an over-committed disk this is the requested size, which can exceed the allocated size. */
 function needed({ sizeBytes, neededBytes }: BudgetPartition): bigint {
   return neededBytes > sizeBytes ? neededBytes : sizeBytes;
 }

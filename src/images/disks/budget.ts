@@ -159,8 +159,8 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
   if (openEphemeral) {
     findings.push({
       ...byRule('ephemeral-takes-all'),
-      message: 'EPHEMERAL has no maxSize and takes the whole disk before any volume is made',
-      hint: 'Give it a cap: a VolumeConfig named EPHEMERAL with maxSize.',
+      message: 'EPHEMERAL has no maxSize and takes the whole disk before any volume is created',
+      hint: 'Set maxSize in a VolumeConfig named EPHEMERAL.',
     });
   } else if (!budget.fits) {
     const sum = wants.reduce((total, { neededBytes }) => total + neededBytes, budget.overheadBytes);
@@ -180,7 +180,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     findings.push({
       ...byRule('volume-below-xfs'),
       message: `${name} may become as small as ${bothUnits(smallest)}; below ${bothUnits(XFS_MIN_BYTES)} XFS is created with an unsupported option`,
-      hint: 'Give it a minSize.',
+      hint: 'Set a minSize for the volume.',
     });
   }
   const inverted = [
@@ -202,6 +202,7 @@ function smallerHint({ partitions, overByBytes }: DiskBudget): string {
   const volume = partitions
     .filter(({ kind }) => kind === 'volume')
     .toSorted((left, right) => (left.neededBytes > right.neededBytes ? 1 : -1))[0];
-  if (volume === undefined || volume.neededBytes <= overByBytes) return 'Take a larger disk, or less for EPHEMERAL.';
+  if (volume === undefined || volume.neededBytes <= overByBytes)
+    return 'Use a larger disk, or reduce the size of EPHEMERAL.';
   return `${volume.label} could have ${bothUnits(volume.neededBytes - overByBytes)} at most.`;
 }

@@ -33,7 +33,7 @@ interface EvaluationContext {
   readonly bindings: Bindings;
 }
 
-/** Each node has a selector of its own, which is tried on all of its disks, several times in a plan. */
+/** The size of the cache of parsed expressions. A plan evaluates each node's selector several times against every disk of that node. */
 const EXPRESSIONS_KEPT = 1_024;
 const known = createMemo<Parsed>(EXPRESSIONS_KEPT);
 
@@ -124,7 +124,7 @@ export function matchesGlob(pattern: string, value: string): boolean {
   return new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 'su').test(value);
 }
 
-/** Only characters that are special outside of a class: an unneeded escape is an error under the flag `u`. */
+/** Escapes only regex syntax characters, because the `u` flag rejects unneeded escapes. */
 function escaped(character: string): string {
   return character.replaceAll(/[.*+?^${}()|[\]\\/]/g, String.raw`\$&`);
 }

@@ -70,7 +70,7 @@ function kindOf(volume: DiscoveredVolume): ForeignKind | undefined {
   if (byType !== undefined) return byType;
   if (isTalos) return 'talos';
   if (['xfs', 'ext4', 'ext3', 'ext2', 'extfs', 'btrfs', 'swap', 'squashfs', 'f2fs'].includes(content)) return 'linux';
-  // The partition table itself, and boot partitions that every system has.
+  // Ignore the partition table itself, and the FAT boot partitions that every system has.
   if (volume.kind === 'disk' || content === 'vfat') return undefined;
   return label === 'EFI' || isTiny(volume) ? undefined : 'unknown';
 }

@@ -18,7 +18,10 @@ export interface InstallDiskUse {
   readonly holdsStorage?: boolean;
 }
 
-/** From operators: a 32 GB worker evicted an image while it was pulled, one of 64 GiB with Longhorn on it lost all its replicas to DiskPressure. */
+/**
+ * Based on operators' reports: a 32 GB worker evicted an image during its pull, and a 64 GiB Longhorn worker lost all replicas to
+ * DiskPressure.
+ */
 const RECOMMENDED_BYTES = { controlPlane: 20n * GIB, workloads: 48n * GIB, storage: 100n * GIB } as const;
 /** The part of a recommended disk size that EPHEMERAL does not get. */
 const SYSTEM_BYTES = 3n * GIB;
@@ -54,10 +57,10 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
       ...byRule('install-disk-tight'),
       message:
         `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${bothUnits(ephemeralBytes)}, the kubelet evicts from ` +
-        `${bothUnits(evictionBytes)} on, and an image is there twice while it is pulled: one above ${bothUnits(largestImageBytes)} is evicted before it runs`,
+        `${bothUnits(evictionBytes)} on, and an image needs twice its size during a pull: an image above ${bothUnits(largestImageBytes)} is evicted before it runs`,
       hint: isCapped
         ? `Give EPHEMERAL a maxSize of ${bothUnits(wanted - SYSTEM_BYTES)} or more.`
-        : `Take ${bothUnits(wanted)} or more.`,
+        : `Use a disk of ${bothUnits(wanted)} or more.`,
     },
   ];
 }
@@ -69,7 +72,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
     {
       ...byRule('install-disk-tight'),
       message: `${describeDisk(disk)} is tight for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
-      hint: `Take ${bothUnits(RECOMMENDED_BYTES.storage)} or more, or let the kubelet clear them in time: ${thresholds.join(', ')}.`,
+      hint: `Use a disk of ${bothUnits(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
     },
   ];
 }

@@ -83,7 +83,7 @@ function matchesSize(text: string, sizeBytes: bigint): boolean {
   const match = /^\s*(==|>=|<=|>|<)?\s*(.+)$/.exec(text);
   const wanted = parseSize(match?.[2] ?? '');
   if (wanted === undefined)
-    throw new IchorError('invalid-input', `${JSON.stringify(text)} is no size to compare with`, {
+    throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a valid size condition`, {
       hint: 'Write for instance ">= 100GB".',
     });
   switch (match?.[1]) {
@@ -127,5 +127,5 @@ function isSystemDisk(disk: DiskFacts, systemDisk: string | null | undefined): b
 }
 
 function listOf(disks: readonly DiskFacts[]): string {
-  return disks.length === 0 ? 'are none that could be written' : `are ${describeChoices(disks)}`;
+  return disks.length === 0 ? 'are no writable disks' : `are ${describeChoices(disks)}`;
 }

@@ -79,7 +79,7 @@ test.each([
   const loss = steps.findIndex((step) => step.startsWith('talosctl -n NODE reset'));
   expect(steps.findIndex((step) => step.includes('majority'))).toBeLessThan(loss);
   expect(steps.some((step) => step.includes('--drop-partition'))).toBe(how === 'drop');
-  expect(steps.at(-1)).toBe('wait until etcd on it is a voter again');
+  expect(steps.at(-1)).toBe('wait until etcd on the node is a voter again');
   expect(worker?.kind === 'destroys' && worker.procedure.join(' ')).not.toMatch(/etcd/);
 });
 

@@ -5,7 +5,10 @@
 import { bothUnits } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 
-/** A volume as `VolumeStatuses` and the partition table show it. What they do not show is undefined, and is never a reason to recreate it. */
+/**
+ * An existing volume, from `VolumeStatuses` and the partition table. Unreported fields are undefined, and never cause the volume to be
+ * recreated.
+ */
 export interface PresentVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
@@ -134,10 +137,10 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
 export function remakeProcedure(id: string, node: VolumeOwner): readonly string[] {
   if (id !== 'EPHEMERAL')
     return [
-      `take what uses ${id} off the node`,
-      `talosctl -n NODE edit machineconfig --mode no-reboot, and take the document of ${id} out: Talos unmounts it`,
+      `move the workloads that use ${id} off the node`,
+      `talosctl -n NODE edit machineconfig --mode no-reboot, and remove the document of ${id}: Talos unmounts the volume`,
       'talosctl -n NODE wipe disk PARTITION --drop-partition',
-      'ichor apply: Talos makes it again',
+      'ichor apply: Talos recreates the volume',
     ];
   const begin = node.isAlone === true ? ['talosctl -n NODE etcd snapshot db.snapshot'] : leave(node);
   return [
@@ -174,15 +177,17 @@ function dropFromMaintenance({ isAlone = false }: VolumeOwner): readonly string[
     'talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe STATE --system-labels-to-wipe EPHEMERAL',
     'in maintenance: talosctl -n ADDRESS wipe disk PARTITION --drop-partition --insecure',
     isAlone
-      ? 'its config out of `ichor export configs`: talosctl -n ADDRESS apply-config --insecure --file FILE'
-      : 'ichor apply: it gets its config, and Talos makes the partition again',
+      ? 'apply the config from `ichor export configs`: talosctl -n ADDRESS apply-config --insecure --file FILE'
+      : 'ichor apply: the node gets its config, and Talos recreates the partition',
   ];
 }
 
 function end({ role, isAlone = false }: VolumeOwner): readonly string[] {
   // `ichor apply` bootstraps a new etcd when it finds none: the snapshot has to be restored before.
   if (isAlone) return ['before any `ichor apply`: talosctl -n NODE bootstrap --recover-from=db.snapshot'];
-  return [role === 'controlplane' ? 'wait until etcd on it is a voter again' : 'wait until the node is Ready again'];
+  return [
+    role === 'controlplane' ? 'wait until etcd on the node is a voter again' : 'wait until the node is Ready again',
+  ];
 }
 
 /** From 1.12 on a reset by label drops the partition (siderolabs/talos pull request 12207). */

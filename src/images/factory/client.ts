@@ -113,11 +113,11 @@ async function submit(call: Call, schematic: Schematic | string, signal?: AbortS
     signal,
   );
   if (response.status !== 201 && response.status !== 200)
-    throw await refusal(response, text, 'the factory does not take the schematic');
+    throw await refusal(response, text, 'the factory rejected the schematic');
   const answer = parse(submitted, text, 'POST /schematics');
   if (answer.id !== id && answer.id !== idOlder) {
     throw new IchorError('failed', `the factory calls the schematic ${answer.id}, and it should be ${id}`, {
-      hint: 'It reads the schematic in another way: compare `ichor image schematic` with what the factory gives back for that id.',
+      hint: 'The factory parses the schematic differently. Compare `ichor image schematic` with what the factory returns for that id.',
     });
   }
   return { id: answer.id, wasKnown: false };

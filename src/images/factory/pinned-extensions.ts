@@ -26,7 +26,7 @@ export async function verifyPins(
       'refused',
       `${node} pins the extension ${name} to ${digest}, but ${host} has ${has} for Talos ${talos}`,
       {
-        hint: 'Each Talos version has its own builds. Check the new digest and write it into `image.extensions`, or take the pin out.',
+        hint: 'Each Talos version has its own builds. Check the new digest and write it into `image.extensions`, or remove the pin.',
       },
     );
   }

@@ -71,7 +71,7 @@ export async function provideImages(
     );
 }
 
-/** The public factories that would get addresses or secrets with these images, and the nodes that those belong to. Asks no factory. */
+/** Lists the public factories to which these images would reveal addresses or secrets, with the affected nodes. Makes no requests. */
 export function publicationsOf(
   wanted: readonly RequiredImage[],
 ): readonly { host: string; nodes: readonly string[] }[] {
@@ -148,7 +148,7 @@ async function isKnown(factory: ImageFactory, group: Group, signal: AbortSignal)
     'not-found',
     `${hostOf(group.factory)} does not know the schematic ${schematicId}, which ${group.nodes.join(', ')} names by its id`,
     {
-      hint: 'Submit its text there, or write what is in it (`image: {extensions: […], kernelArgs: […]}`) in place of the id.',
+      hint: 'Submit the schematic to that factory, or list its content (`image: {extensions: […], kernelArgs: […]}`) in place of the id.',
     },
   );
 }
@@ -173,14 +173,14 @@ async function build(
   const names = nodes.join(', ');
   const host = hostOf(group.factory);
   report(
-    `waiting for ${host} to have the installer of ${names} (Talos ${image.talos}); a new one takes it a minute or more`,
+    `waiting for ${host} to have the installer of ${names} (Talos ${image.talos}); building a new installer takes a minute or more`,
   );
   try {
     await factory.buildInstaller(image.urls.installer, signal);
   } catch (reason) {
     if (!(reason instanceof IchorError) || !['not-found', 'invalid-input'].includes(reason.code)) throw reason;
     throw new IchorError(reason.code, `${host} has no installer for ${names}: ${reason.message}`, {
-      hint: `${factory.base}/versions lists the Talos versions that it has, ${factory.base}/version/${image.talos}/extensions/official the extensions.`,
+      hint: `${factory.base}/versions lists the available Talos versions, and ${factory.base}/version/${image.talos}/extensions/official lists the extensions.`,
       cause: reason,
     });
   }
@@ -205,7 +205,7 @@ function handleUnreachableFactory(
   const nodes = open.flatMap((group) => group.nodes);
   throw new IchorError(
     reason.code,
-    `${host} cannot be asked from here, and it may not know the schematics of ${nodes.join(', ')}, without which they get no image (${reason.message})`,
+    `${host} is unreachable from this computer, and may not know the schematics of ${nodes.join(', ')}, which those nodes need to get an image (${reason.message})`,
     {
       hint: elsewhere(
         open.map((group) => group.nodes[0] ?? ''),

@@ -1,4 +1,4 @@
-/** The checksum that a factory publishes beside an image: the enterprise edition does, the public one answers 402. */
+/** Reads the checksum that a factory publishes for an image. Only the enterprise edition has checksums; the public factory answers 402. */
 import { timeoutSignal } from '../../base/system.ts';
 import { checksumFor, hashFile, type Checksum } from '../cache/checksum.ts';
 import { answerError, request, type Fetch } from '../http.ts';

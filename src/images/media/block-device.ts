@@ -126,7 +126,7 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
       reasons.push(
         mountpoint === '[SWAP]'
           ? `${path} is in use as swap`
-          : `${path} is mounted on ${mountpoint}${isSystem(mountpoint) ? ', it holds this very system' : ''}`,
+          : `${path} is mounted on ${mountpoint}${isSystem(mountpoint) ? ', which the running system uses' : ''}`,
       );
   }
   for (const child of withDescendants(device).slice(1)) {

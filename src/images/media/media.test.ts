@@ -56,7 +56,7 @@ test('an unused stick may be written, and is described with what is on it', () =
 // @proves S0-43
 test.each([
   ['mounted', { children: [{ ...partition, mountpoints: ['/media/keys'] }] }, '/dev/sdb1 is mounted on /media/keys'],
-  ['the system disk', { mountpoints: ['/'] }, '/dev/sdb is mounted on /, it holds this very system'],
+  ['the system disk', { mountpoints: ['/'] }, '/dev/sdb is mounted on /, which the running system uses'],
   ['swap', { children: [{ ...partition, mountpoints: ['[SWAP]'] }] }, '/dev/sdb1 is in use as swap'],
   ['not removable', { rm: false, hotplug: false, tran: 'sata' }, 'it is not removable'],
   ['write-protected', { ro: true }, 'it is write-protected'],
@@ -156,7 +156,7 @@ test('what is no image is not written, and a compressed one is asked to be unpac
   const { stick, ...machine } = world();
   await writeFile(imagePath, 'not found');
   await expect(writeMedia(machine, { imagePath, device: stick, confirmation: 'stick' })).rejects.toThrow(
-    /has 9 bytes, too few for ISO image/,
+    /has 9 bytes, too few for a valid ISO image/,
   );
   await writeFile(
     imagePath,

@@ -65,11 +65,11 @@ async function checkImage(path: string): Promise<void> {
   // These formats are for hypervisors. Firmware cannot boot them from a stick.
   if (head.toString('latin1', 0, 4) === 'QFI\xFB' || head.toString('latin1', 257, 262) === 'ustar')
     throw new IchorError('invalid-input', `${path} is an image for virtual machines (QCOW2 or OVA)`, {
-      hint: 'A stick takes an ISO or a raw disk image.',
+      hint: 'A USB stick needs an ISO or a raw disk image.',
     });
   if (iso !== undefined && disk !== undefined)
     throw new IchorError('invalid-input', `${path} ${iso}`, {
-      hint: 'A stick takes an ISO or an unpacked disk image.',
+      hint: 'A USB stick needs an ISO or an unpacked disk image.',
     });
 }
 
@@ -171,7 +171,7 @@ async function* chunks(
   const buffer = Buffer.alloc(CHUNK_BYTES);
   let position = 0;
   while (position < size) {
-    if (signal?.aborted === true) throw new IchorError('interrupted', why, { hint: 'Write it again.' });
+    if (signal?.aborted === true) throw new IchorError('interrupted', why, { hint: 'Write the image again.' });
     const { bytesRead } = await file.read(buffer, 0, Math.min(CHUNK_BYTES, size - position), position);
     if (bytesRead === 0) throw new IchorError('failed', `the reading ended after ${position} of ${size} bytes`);
     yield { chunk: buffer.subarray(0, bytesRead), position };
@@ -193,11 +193,14 @@ async function openDevice(path: string, flags: number): Promise<FileHandle> {
   } catch (reason) {
     const code = reason instanceof Error && 'code' in reason ? reason.code : undefined;
     if (code === 'EBUSY')
-      throw new IchorError('refused', `${path} is in use`, { cause: reason, hint: 'Unmount everything on it first.' });
+      throw new IchorError('refused', `${path} is in use`, {
+        cause: reason,
+        hint: 'Unmount all partitions of the device first.',
+      });
     if (code === 'EACCES' || code === 'EPERM')
       throw new IchorError('permission-denied', `${path} may not be opened by this user`, {
         cause: reason,
-        hint: 'Run it as root, or write the ISO by other means.',
+        hint: 'Run the command as root, or write the ISO by other means.',
       });
     throw new IchorError('failed', `${path} cannot be opened: ${messageOf(reason)}`, { cause: reason });
   }

@@ -93,7 +93,7 @@ describe('a machine is known', () => {
 
     expect(createBootDirectory(NODES, 'cluster.yaml').find(moved)).toEqual({
       kind: 'unknown',
-      why: 'it would be cp-1, but its serial number is SN-9, and the file says SN-1',
+      why: 'it would be cp-1, but its serial number is SN-9, and the cluster file says SN-1',
     });
   });
 });

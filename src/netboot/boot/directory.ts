@@ -56,9 +56,9 @@ function contradiction(
   { uuid, serial }: { readonly uuid: string | undefined; readonly serial: string | undefined },
 ): string | undefined {
   if (uuid !== undefined && node.uuid !== undefined && lower(uuid) !== lower(node.uuid))
-    return `it would be ${name}, but its UUID is ${uuid}, and the file says ${node.uuid}`;
+    return `it would be ${name}, but its UUID is ${uuid}, and the cluster file says ${node.uuid}`;
   if (serial !== undefined && node.serial !== undefined && serial !== node.serial)
-    return `it would be ${name}, but its serial number is ${serial}, and the file says ${node.serial}`;
+    return `it would be ${name}, but its serial number is ${serial}, and the cluster file says ${node.serial}`;
   return undefined;
 }
 

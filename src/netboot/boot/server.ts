@@ -175,7 +175,7 @@ async function listenHttp(
       'invalid-input',
       `the socket for HTTP has port ${opened.port}, and machines are sent to ${port}`,
       {
-        hint: `Start it with --listen ${server.address}:${opened.port}.`,
+        hint: `Start the boot server with --listen ${server.address}:${opened.port}.`,
       },
     );
   }

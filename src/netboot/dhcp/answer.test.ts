@@ -128,8 +128,8 @@ describe('silence', () => {
       options: new Map(message.options).set(OPTION.architecture, Uint8Array.of(0, type)),
     });
 
-    expect(ask(as(6))).toMatchObject({ kind: 'silent', why: '32-bit UEFI: no Talos runs there' });
-    expect(ask(as(99))).toMatchObject({ kind: 'silent', why: 'architecture 99: no Talos runs there' });
+    expect(ask(as(6))).toMatchObject({ kind: 'silent', why: '32-bit UEFI: Talos does not support this firmware' });
+    expect(ask(as(99))).toMatchObject({ kind: 'silent', why: 'architecture 99: Talos does not support this firmware' });
     expect(ask(message, { planFor: () => ({ kind: 'ignore', why: 'no node' }) })).toMatchObject({ why: 'no node' });
   });
 

@@ -19,7 +19,7 @@ import {
 export type BootPlan =
   /** Boot iPXE and let its script decide the rest. */
   | { readonly kind: 'script'; readonly why: string }
-  /** With Secure Boot the firmware takes nothing but the signed image: a path under this server's root. */
+  /** Boot the signed image directly, as Secure Boot requires. `path` is relative to this server's root. */
   | { readonly kind: 'image'; readonly path: string; readonly why: string }
   | { readonly kind: 'disk'; readonly why: string }
   | { readonly kind: 'ignore'; readonly why: string };
@@ -77,7 +77,7 @@ export function answerDhcp(question: Question): Answer {
   if (reading.kind === 'foreign') return { kind: 'silent', mac: reading.mac, why: reading.why };
   const { client } = reading;
   const type = messageTypeOf(message);
-  // A request on port 67 is for the server that gave the address.
+  // A DHCPREQUEST on port 67 is meant for the server that offered the address, so a proxy ignores it.
   const isAsked =
     type === MESSAGE_TYPE.discover ||
     (question.givesAddresses === true && type === MESSAGE_TYPE.request) ||
@@ -177,7 +177,7 @@ function reply(question: Question, client: BootClient, file: string): DhcpMessag
     hops: 0,
     flags: port === 67 ? BROADCAST_FLAG : message.flags,
     yiaddr: NO_ADDRESS,
-    // iPXE takes the file only from an answer that names its server here.
+    // iPXE ignores the boot file unless `siaddr` names the boot server.
     siaddr: server.address,
     sname: server.address,
     // A longer name fits only in the boot file option.

@@ -40,7 +40,8 @@ export function readBootClient(message: DhcpMessage): ClientReading {
     return { kind: 'foreign', mac, why: 'it does not say what firmware it is' };
   const number = ((type[0] ?? 0) << 8) | (type[1] ?? 0);
   const firmware = firmwareOf(number);
-  if (firmware === undefined) return { kind: 'foreign', mac, why: `${nameOfType(number)}: no Talos runs there` };
+  if (firmware === undefined)
+    return { kind: 'foreign', mac, why: `${nameOfType(number)}: Talos does not support this firmware` };
   const uuid = uuidOf(options.get(OPTION.uuid));
   const ipxe = ipxeOf(message);
   return {

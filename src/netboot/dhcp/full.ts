@@ -86,7 +86,10 @@ export function answerFully(question: FullQuestion): FullAnswer {
     case MESSAGE_TYPE.decline:
       if (asked === undefined) return SILENT;
       book.decline(mac, asked);
-      return { kind: 'silent', problem: `${mac} found that ${asked} is used by another machine: it gets another one` };
+      return {
+        kind: 'silent',
+        problem: `${mac} found that ${asked} is used by another machine: a different address will be offered`,
+      };
     case MESSAGE_TYPE.release:
       book.forget(mac);
       return SILENT;

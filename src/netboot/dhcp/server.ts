@@ -208,7 +208,7 @@ class DhcpCore implements DhcpServer {
     this.#secondServers.set(other, true, now);
     tell({
       kind: 'problem',
-      why: `the DHCP server ${other} gives out addresses too, so that two machines may get the same one. Switch it off, or start this server without --addresses.`,
+      why: `the DHCP server ${other} gives out addresses too, so that two machines may get the same one. Switch that DHCP server off, or start this server without --addresses.`,
     });
   }
 
@@ -253,7 +253,7 @@ export interface ListenEndpoint {
 export function portProblem(reason: unknown, { protocol, address, port }: ListenEndpoint): IchorError {
   const code = codeOf(reason);
   const hints: Readonly<Record<string, string>> = {
-    EACCES: `Ports below 1024 are privileged: run it as root, or give Node.js CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=).`,
+    EACCES: `Ports below 1024 are privileged: run Ichor as root, or give Node.js CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=).`,
     EADDRINUSE: `Another program uses the port. Find it with \`ss -lnp 'sport = :${port}'\`.`,
     EADDRNOTAVAIL: 'This computer does not have that address.',
   };

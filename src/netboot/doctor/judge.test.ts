@@ -87,7 +87,7 @@ describe('what keeps machines from a boot server', () => {
     const hints = (isRoot: boolean) => judgeNetboot({ ...unread, isRoot }).flatMap(({ hint }) => hint ?? []);
 
     expect([hints(false), hints(true)]).toEqual([
-      ['Reading its rules requires root.'],
+      ['Reading the firewall rules requires root.'],
       [expect.stringContaining('nft')],
     ]);
   });
@@ -116,7 +116,7 @@ describe('what keeps machines from a boot server', () => {
     [
       'a container',
       { address: '172.17.0.2', isContained: true, offers: [] },
-      'a container with a network of its own',
+      'container has an isolated network',
       'PXE-1',
     ],
     ['no DHCP server beside a container', { isContained: true, offers: [] }, 'No DHCP server', 'PXE-1'],
@@ -129,7 +129,7 @@ describe('what keeps machines from a boot server', () => {
       undefined,
     ],
     ['a file of the router that is not here', sendsHere('pxelinux.0'), 'which this server does not have', 'PXE-5'],
-    ['a file of the router for UEFI alone', sendsHere('snponly.efi'), 'also those with BIOS', 'PXE-6'],
+    ['a file of the router for UEFI alone', sendsHere('snponly.efi'), 'including BIOS machines', 'PXE-6'],
     [
       'a URL of the router with another port',
       sendsHere('http://10.0.4.2/boot.ipxe'),

@@ -63,8 +63,8 @@ export function judgeNetboot(evidence: NetbootEvidence): readonly NetbootCheck[]
       ? [
           {
             state: 'wrong',
-            message: 'This is a container with a network of its own: broadcasts of machines do not reach it',
-            hint: 'Start it with `--network host`.',
+            message: 'This container has an isolated network, so it does not receive broadcasts from machines',
+            hint: 'Start the container with `--network host`.',
             symptom: 'PXE-1',
           } as const,
         ]
@@ -102,7 +102,7 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
     {
       state: 'wrong',
       message: `No boot server runs at ${address}, so downloads were not tested`,
-      hint: 'Start `ichor serve netboot`, and ask again while it runs.',
+      hint: 'Start `ichor serve netboot`, and repeat this check while the server is running.',
     },
   ];
 }
@@ -114,7 +114,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
       {
         state: 'unknown',
         message: 'The search for other DHCP servers was skipped: another program uses UDP port 68',
-        hint: 'Run it as root, or while no DHCP client renews its address.',
+        hint: 'Run this check as root, or while no DHCP client renews its address.',
       },
     ];
   const checks = [...judgeAddresses(evidence, offers)];
@@ -148,7 +148,7 @@ function judgeAddresses(
       {
         state: 'wrong',
         message: `${message}: two machines may get the same one`,
-        hint: 'Switch one of them off. `ichor serve netboot` gives out addresses only with --addresses.',
+        hint: 'Switch one of the DHCP servers off. `ichor serve netboot` gives out addresses only with --addresses.',
       },
     ];
   if (giving.length > 0) return [{ state: 'right', message }];
@@ -164,7 +164,7 @@ function judgeAddresses(
   ];
 }
 
-/** A relay cannot be tested from here: only a machine that has come through shows that it works. */
+/** Checks remote networks. A DHCP relay cannot be tested from here, so the only evidence is a request from a machine behind the relay. */
 function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly NetbootCheck[] {
   return remote.map((one): NetbootCheck => {
     const heard = one.nodes.find((node) => timelines.has(node));
@@ -191,7 +191,7 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
         {
           state: 'unknown',
           message: `${name} waits: it is not in the cluster file`,
-          hint: '`ichor add` lists such machines, and writes one into the file.',
+          hint: '`ichor add` lists such machines, and adds one to the cluster file.',
         },
       ];
     const stuck = stuckMachine(timeline, now);
@@ -202,7 +202,9 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
 }
 
 function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootCheck[] {
-  const hint = isRoot ? 'Neither nft nor iptables could list its rules here.' : 'Reading its rules requires root.';
+  const hint = isRoot
+    ? 'Neither nft nor iptables could list the firewall rules.'
+    : 'Reading the firewall rules requires root.';
   if (closed === undefined) return [{ state: 'unknown', message: 'The firewall was not checked', hint }];
   if (closed.length === 0) return [{ state: 'right', message: 'The firewall lets machines in' }];
   return [

@@ -10,7 +10,7 @@ export interface OfferProblem {
 }
 
 const HINT =
-  'Take the boot file and the boot server out of its DHCP settings (filename, next-server, options 60, 66 and 67): Ichor needs none of them.';
+  'Remove the boot file and the boot server from the settings of that DHCP server (filename, next-server, options 60, 66 and 67): Ichor needs none of them.';
 
 /** Returns undefined if the offer has no boot file, or if it correctly sends every machine to our server (`address` and `http`). */
 export function problemOfOffer(offer: FoundDhcpServer, address: string, http: string): OfferProblem | undefined {
@@ -21,7 +21,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     const isUrl = file.includes('://');
     if (isUrl || from !== address)
       return {
-        message: `${offer.address} tells machines to boot ${file}${isUrl ? '' : ` from ${from}`}: some will follow it`,
+        message: `${offer.address} tells machines to boot ${file}${isUrl ? '' : ` from ${from}`}: some machines will follow that offer`,
         hint: HINT,
         symptom: from === offer.address ? 'PXE-2' : 'PXE-4',
       };
@@ -29,14 +29,14 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     const sends = `${offer.address} sends machines here for ${file}`;
     if (firmware === undefined)
       return {
-        message: `${sends}, which this server does not have: some will follow it`,
+        message: `${sends}, which this server does not have: some machines will follow that offer`,
         hint: HINT,
         symptom: 'PXE-5',
       };
     // A UEFI client that requests the BIOS binary gets the right one (`tftp/boot-file.ts`). The reverse mistake cannot be detected from a
     // request.
     if (file === biosFile && firmware.name !== 'bios')
-      return { message: `${sends}, also those with BIOS, which cannot run it`, hint: HINT, symptom: 'PXE-6' };
+      return { message: `${sends}, including BIOS machines, which cannot run that file`, hint: HINT, symptom: 'PXE-6' };
   }
   return undefined;
 }

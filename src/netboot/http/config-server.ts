@@ -40,8 +40,8 @@ export interface ConfigServerParts {
   /** Servers on other computers use the same records: no config is sent while `latest` fails. */
   readonly isShared?: boolean;
   /**
-   * Whether the server learns when a machine is installed (`installed`): until then that machine may ask again. Otherwise a config is given
-   * once.
+   * True if `installed` will be called for each installed node. A machine may then refetch its config until it is installed; otherwise the
+   * config is served once.
    */
   readonly hearsOfInstalls?: boolean;
   /** Resolves when the event is stored: nothing is sent before. */
@@ -121,7 +121,7 @@ class ConfigServerCore {
     return isArmed(this.#standings.get(node), this.#now());
   }
 
-  /** False when other servers may have given a config that this one does not know of. */
+  /** Reloads the delivery state. Returns false if shared records could not be read, so another server may already have sent a config. */
   async refresh(): Promise<boolean> {
     this.#refreshedAt = this.#now();
     // If the read fails, keep the last known state.

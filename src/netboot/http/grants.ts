@@ -1,4 +1,4 @@
-/** Permissions to fetch one config once, each behind a token that only the machine has. */
+/** Stores grants. A grant lets the machine that holds its token download one config, once. */
 import type { Random } from '../../base/system.ts';
 import { isSameMachine, type AskingMachine } from './machine.ts';
 import { secretText } from './requests.ts';

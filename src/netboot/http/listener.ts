@@ -18,7 +18,7 @@ export interface ListenerOptions {
 /** Talos sends only a few hundred bytes. */
 const LONGEST_FORM = 8_192;
 
-/** Not listening yet. */
+/** Creates the server. The caller must call `listen`. */
 export function createConfigListener(options: ListenerOptions): Server {
   const listener = (request: IncomingMessage, response: ServerResponse): void => {
     void pass(options, request, response).catch((reason: unknown) => {

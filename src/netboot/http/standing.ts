@@ -61,7 +61,7 @@ export function isArmed(standing: DeliveryState | undefined, now: number): boole
   return standing?.until !== undefined && standing.until > now && standing.isInstalled !== true;
 }
 
-/** A machine that restarts before it is installed has lost its config, and asks for it again. */
+/** True if this machine already received the config. A machine that restarts before installation loses its config and requests it again. */
 export function isGivenTo({ servedTo }: DeliveryState, machine: ComparedMachine): boolean {
   return servedTo !== undefined && isSameMachine(servedTo, machine);
 }

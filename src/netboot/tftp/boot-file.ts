@@ -14,6 +14,7 @@ export function bootFileFor(path: string, options: ReadonlyMap<string, string>):
   if (path.startsWith('assets/')) return { kind: 'file', path };
   // iPXE's request is the same in the builds of 2019 and 2026 (net/udp/tftp.c); EDK2 asks for `tsize` first, and for larger blocks.
   if ([...options].join(' ') === 'blksize,1432 tsize,0') return { kind: 'script' };
-  // Assumed: no BIOS ROM asks for a window (RFC 7440, 2015). EDK2 does, and runs a file whatever its name is.
+  // Serve the UEFI binary if the client requests `windowsize` (RFC 7440, 2015), which we assume no BIOS ROM does. EDK2 requests it, and runs a
+  // file regardless of its name.
   return { kind: 'file', path: path.endsWith('.kpxe') && options.has('windowsize') ? 'snponly.efi' : path };
 }

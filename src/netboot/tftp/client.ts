@@ -57,7 +57,7 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
     if (size === undefined) throw new Error(problem);
     return size;
   } finally {
-    // The last acknowledgement has to leave first.
+    // Defer the close, so that the last ACK is sent first.
     setImmediate(() => socket.close());
   }
 }

@@ -17,7 +17,7 @@ export const TFTP_ERROR = { undefined: 0, notFound: 1, denied: 2, illegal: 4 } a
 const OPCODE = { read: 1, write: 2, data: 3, ack: 4, error: 5, optionAck: 6 } as const;
 /** Opcode and block number in front of each block. */
 export const DATA_HEADER = 4;
-/** No firmware names a longer file. */
+/** The size limit for a read request. No firmware sends a longer one. */
 const LONGEST_REQUEST = 1_024;
 
 /** Returns undefined for malformed packets and for types that only a client receives. */

@@ -1,4 +1,4 @@
-/** TFTP on the network: each transfer has its own port, and many run at once. `find` gives the content. */
+/** The TFTP server. Transfers run concurrently, each on its own port, and get their content from `find`. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { messageOf } from '../../base/errors.ts';

@@ -26,7 +26,7 @@ export function createCommands(commands: PowerCommands, { wire, clock, env, secr
     };
     if (code === 0) return lastLine(stdout);
     throw new IchorError('failed', `${label} ended with ${code}: ${lastLine(`${stdout}\n${stderr}`) || 'no output'}`, {
-      hint: 'Run it by hand in the folder of the cluster file.',
+      hint: 'Run that command by hand in the folder of the cluster file.',
     });
   };
   const read = async (signal: AbortSignal): Promise<PowerReading> => {

@@ -29,7 +29,7 @@ export interface Usable {
 
 /** iLO and XCC take up to a minute to show a new state. */
 const READ_BACK_MS = 2 * 60_000;
-/** Talos stops its pods first. */
+/** A shutdown is slow, because Talos stops its pods first. */
 const SHUTDOWN_MS = 10 * 60_000;
 /** After its power returns, a BMC boots for minutes. */
 const BMC_START_MS = 4 * 60_000;
@@ -166,7 +166,7 @@ export class PowerControl {
       'failed',
       `${METHOD_TITLES[method.name]} accepted the command, but does not show its effect after ${ms / 1000} s`,
       {
-        hint: '`ichor power status` shows what it reports now. A BMC that ignores commands often needs a reset.',
+        hint: '`ichor power status` shows what the device reports now. A BMC that ignores commands often needs a reset.',
       },
     );
   }

@@ -64,7 +64,7 @@ export async function within<T>(
         ? code
         : quoted(messageOf(cause));
     throw new IchorError('unreachable', `${label}: it does not answer (${why})`, {
-      hint: 'Check its address, and that this computer has a route to its network. BMCs are often on a VLAN of their own.',
+      hint: 'Check the address of the device, and that this computer has a route to its network. BMCs are often on a separate VLAN.',
     });
   } finally {
     deadline.dispose();

@@ -119,7 +119,7 @@ class Ipmitool {
       if (/algorithm|cipher suite|Privilege Level|\brole\b/i.test(stderr)) continue;
       if (stderr.includes('RAKP')) throw refusedLogin('ipmi', this.#label);
       throw new IchorError('unreachable', `${this.#label}: it does not answer`, {
-        hint: 'Check its address, that IPMI over LAN is enabled, and that this computer has a route to its network (UDP).',
+        hint: 'Check the address of the BMC, that IPMI over LAN is enabled, and that this computer has a route to its network (UDP).',
       });
     }
     const suites = this.#device.cipherSuite ?? '17 or 3';
@@ -127,7 +127,7 @@ class Ipmitool {
       'permission-denied',
       `${this.#label}: it gives this user no session with cipher suite ${suites}`,
       {
-        hint: 'Make the user an operator or administrator, or write a suite that the BMC has as `power.ipmi.cipherSuite`.',
+        hint: 'Make the user an operator or administrator, or set `power.ipmi.cipherSuite` to a suite that the BMC supports.',
       },
     );
   }

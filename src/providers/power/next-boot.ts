@@ -48,7 +48,8 @@ export class NextBoot {
     const { source } = choice;
     const isNetwork = source === 'pxe' || source === 'http';
     if (!isNetwork && by?.name !== 'netboot') return by;
-    // Without an order the server sends an installed machine to its disk. With a BMC the server may be somebody else's.
+    // Place a boot order, or the boot server would send an installed machine to its disk. With a BMC, another boot server may be in use, so
+    // the order need not be picked up.
     this.#isOrdered = true;
     const isTaken = await this.#parts.server.order(
       wipes ? 'wipe' : isNetwork ? 'talos' : 'disk',
@@ -57,7 +58,7 @@ export class NextBoot {
     );
     if (isTaken || !(wipes || by?.name === 'netboot')) return by;
     throw new IchorError('refused', 'no `ichor serve netboot` for this cluster runs on this computer', {
-      hint: 'The power was not touched. Start it as the same user, and run this again.',
+      hint: 'The power was not touched. Start the boot server as the same user, and run this command again.',
     });
   }
 

@@ -38,7 +38,7 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
         throw device.error(
           'failed',
           'it could not download the image',
-          'Check that it reaches the URL and has free space.',
+          'Check that the PiKVM reaches the URL and has free space.',
         );
     }
     await post(`msd/set_params?image=${image}&cdrom=1`, signal);
@@ -49,7 +49,11 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
     async read(signal) {
       const { enabled, leds } = await get('atx', signal);
       if (enabled !== true)
-        throw device.error('unsupported', 'it has no ATX board', 'Without one it can only be the `power.console`.');
+        throw device.error(
+          'unsupported',
+          'it has no ATX board',
+          'Without an ATX board, a PiKVM can only be used as `power.console`.',
+        );
       return { state: fieldsOf(leds)['power'] === true ? 'on' : 'off' };
     },
     on: press('on'),

@@ -1,4 +1,4 @@
-/** Smart plugs. An outlet that is on says nothing about the machine, unless the plug has a meter and the file has `minWatts`. */
+/** Power control through smart plugs. A live outlet shows whether the machine is on only if the plug has a meter and `minWatts` is set. */
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import type { Plug } from '../../spec/power.ts';
 import { createHttpDevice, labelOf, quoted, refusedLogin, type HttpDevice } from './device.ts';
@@ -106,7 +106,7 @@ function methodOf({ name, plug, device, offMs }: PlugParts, outlet: Outlet): Pow
       throw device.error(
         'identity-mismatch',
         `its MAC address is ${quoted(own)}, and \`power.${name}.id\` says ${plug.id}`,
-        'Another plug has this address now. It was not switched.',
+        'Another plug has this address now. That plug was not switched.',
       );
     if (typeof isOn !== 'boolean')
       throw device.error('failed', `it has no outlet ${plug.outlet}`, `Check \`power.${name}.outlet\`.`);

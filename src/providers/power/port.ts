@@ -73,7 +73,7 @@ export interface ControlledMachine {
   readonly serial?: string;
   /** MAC addresses; the list may be incomplete. */
   readonly macs?: readonly string[];
-  /** The file names this very system, or Ichor has created it. */
+  /** True if the cluster file pins this exact system, or Ichor created the machine. */
   readonly isPinned?: true;
 }
 

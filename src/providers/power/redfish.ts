@@ -102,7 +102,7 @@ class RedfishSystem {
       throw this.#client.error(
         'unsupported',
         `it cannot boot from ${source}`,
-        `It offers ${quoted(allowedTargets(system.fields).join(', '))}.`,
+        `The BMC offers ${quoted(allowedTargets(system.fields).join(', '))}.`,
       );
     const wanted = {
       BootSourceOverrideTarget: target,
@@ -115,7 +115,7 @@ class RedfishSystem {
     await this.#writeBoot(forms, `to boot from ${source}`, signal);
   }
 
-  /** iLO keeps its target; a BMC that cannot disable an override is pointed at the disk. */
+  /** Tries three ways to clear the override: iLO keeps its boot target, and a BMC that cannot disable an override is set to boot from disk. */
   clearBoot(signal: AbortSignal): Promise<void> {
     const forms = [
       { BootSourceOverrideEnabled: 'Disabled', BootSourceOverrideTarget: 'None' },

@@ -1,4 +1,7 @@
-/** The real network and real programs. A TLS server is verified before a byte of the request is written, since each request has the password. */
+/**
+ * The `PowerWire` that uses the real network and runs real programs. Requests contain a password, so a TLS server is verified before anything
+ * is sent.
+ */
 import { execFile } from 'node:child_process';
 import { constants } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -54,9 +57,9 @@ async function connect({ host, port, tls }: HttpRequest, signal: AbortSignal): P
   return startTls(socket, { host, options, trust: { fingerprint, isInsecure, refusal } }, signal);
 }
 
-function refusal(shown: string, why = 'its certificate does not have the `fingerprint` of the file'): Error {
+function refusal(shown: string, why = 'its certificate does not match the `fingerprint` in the cluster file'): Error {
   return new IchorError('identity-mismatch', `${why}; the password was not sent`, {
-    hint: `It showed ${shown}. If the device's own web page shows the same, write that as its \`fingerprint\`, or name its authority as \`ca\`.`,
+    hint: `The certificate has the fingerprint ${shown}. If the device's own web page shows the same, set \`fingerprint\` to that value, or set \`ca\` to the device's CA.`,
   });
 }
 

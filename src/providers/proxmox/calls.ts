@@ -42,7 +42,10 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
   await awaitPower(work, host, false);
 }
 
-/** Under HA a task only files a request, and HA may start the VM on another host. */
+/**
+ * Polls until the VM reaches the power state. Under HA, a finished task means only that the request is queued, and the VM may start on another
+ * host.
+ */
 export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
   const end = monotonic(clock) + TASK_MS;
@@ -52,7 +55,7 @@ export async function awaitPower(work: VmContext, host: string, isRunning: boole
         'failed',
         `VM ${vmid} on ${host} has not ${isRunning ? 'started' : 'stopped'} after 10 minutes`,
         {
-          hint: 'Check its console and tasks in Proxmox, then run the command again.',
+          hint: 'Check the console and tasks of the VM in Proxmox, then run the command again.',
         },
       );
     await sleep(clock, POLL_MS, signal);

@@ -50,7 +50,7 @@ export async function checkBridges(
         'failed',
         `Proxmox: the bridge ${bridge} on ${host} has the MTU ${limit}, so a card cannot have ${mtu}`,
         {
-          hint: 'Raise the MTU of the bridge, its ports and the switch first, or lower `mtu` in the file.',
+          hint: 'Raise the MTU of the bridge, its ports and the switch first, or lower `mtu` in the cluster file.',
         },
       );
   }

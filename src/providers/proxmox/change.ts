@@ -1,4 +1,4 @@
-/** Changes the hardware of a VM to what the file says, and adopts a VM that another tool has created. */
+/** Changes a VM's hardware to match the cluster file, and adopts VMs that another tool created. */
 import { IchorError } from '../../base/errors.ts';
 import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
 import { checkBridges } from './cards.ts';

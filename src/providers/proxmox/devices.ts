@@ -32,7 +32,7 @@ export async function checkMappings(
       'failed',
       `Proxmox: the ${kind.toUpperCase()} mapping ${id} cannot be used on ${host}: ${faults.join('; ')}`,
       {
-        hint: `Create or fix it under Datacenter > Resource Mappings.${names}`,
+        hint: `Create or fix the mapping under Datacenter > Resource Mappings.${names}`,
       },
     );
   }

@@ -91,7 +91,7 @@ function verdictOf(reply: ProxmoxReply): Verdict {
     // Pseudo codes of AnyEvent::HTTP: the API host cannot reach the target host.
     case 595:
     case 596:
-      return { code: 'unreachable', hint: 'Is that host of the Proxmox cluster on?' };
+      return { code: 'unreachable', hint: 'Check that the target Proxmox host is running.' };
     default:
       if (/no quorum/.test(text))
         return { code: 'failed', hint: 'The Proxmox cluster itself has lost its quorum: repair that first.' };

@@ -27,7 +27,7 @@ export async function readPlanned(work: VmContext, planned: PlannedVm): Promise<
 export function refuseIfChanged({ vmid, node }: VmContext, why: string | undefined): void {
   if (why === undefined) return;
   throw new IchorError('refused', `VM ${vmid} of ${node.name} has changed since the plan: ${why}`, {
-    hint: 'Ichor left it as it is. Check it in Proxmox, then run the command again for a new plan.',
+    hint: 'Ichor did not change the VM. Check the VM in Proxmox, then run the command again for a new plan.',
   });
 }
 

@@ -54,7 +54,7 @@ export function hardwareEdits(
   const [now, later] = [editsOf(wish, config, taken), editsOf(wish, Object.fromEntries(next), taken)];
   const due = now.map((edit): HardwareEdit => {
     const waits = edit.change !== 'replace' && !later.some(({ key, to }) => key === edit.key && to === edit.to);
-    // Proxmox could not hot-plug it. The next start applies the pending value.
+    // If the desired value is already pending, Proxmox could not hot-plug it, so the VM needs a power cycle.
     return waits ? { ...edit, change: 'cold' } : edit;
   });
   // Revert pending values that contradict the file; they would take effect at the next power cycle.
@@ -149,7 +149,8 @@ function cardSettingEdits(
     'cold',
     edit('mtu', mtu || ''),
   );
-  // The old MTU may not fit the new bridge. Only the first card always needs a trial, since it carries the node's address.
+  // If the MTU also changes, edit an additional card while the VM is off, since the old MTU may not fit the new bridge. The first card carries
+  // the node's address, so it is always changed live and tested.
   const change = prefix !== '' && resized.length > 0 ? 'cold' : 'network';
   return [
     ...differs(`${prefix}bridge`, [keys['bridge'] ?? 'none', bridge], change, edit('bridge', bridge)),

@@ -103,7 +103,10 @@ export async function read(work: VmContext): Promise<Reading | 'absent' | 'hidde
   return (elsewhere === undefined ? undefined : await readAt(work, elsewhere)) ?? 'hidden';
 }
 
-/** The file's host is down, or has left the Proxmox cluster. Rejects with `failure` unless the VM is on another host by now. */
+/**
+ * Looks for the VM on another host when its configured host is down or has left the Proxmox cluster. Rejects with `failure` if the VM has not
+ * moved.
+ */
 async function readAfterFailover(work: VmContext, failure: unknown): Promise<Reading> {
   const { session, vmid, signal } = work;
   if (!mayBeHostDown(failure)) throw failure;

@@ -1,4 +1,4 @@
-/** The virtual machines of a cluster's nodes, for their whole life. A VM without Ichor's mark is never changed or deleted. */
+/** Manages the nodes' VMs from creation to deletion. A VM without Ichor's mark is never changed or deleted. */
 import { IchorError } from '../../base/errors.ts';
 import { onceFor } from '../../base/once.ts';
 import type { Clock } from '../../base/system.ts';
@@ -133,7 +133,7 @@ async function power(work: VmContext, action: PowerAction): Promise<void> {
       'identity-mismatch',
       `VM ${vmid} on ${host} (${machine.name}) is not the machine of ${node.name}`,
       {
-        hint: 'It was not touched. Check `proxmox.vmid` and `mac` in the file.',
+        hint: 'The VM was not touched. Check `proxmox.vmid` and `mac` in the cluster file.',
       },
     );
   if (!machine.isRunning) await (action === 'on' || action === 'reset' ? start(work, host) : undefined);

@@ -20,8 +20,8 @@ export async function make(work: VmContext): Promise<VmOutcome> {
   if (found === 'hidden' || !found.machine.isOurs)
     throw new IchorError(
       'refused',
-      `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token may not see' : found.machine.name}) was not made by Ichor for ${work.node.name}`,
-      { hint: 'It was not touched. Choose another `proxmox.vmid`.' },
+      `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token may not see' : found.machine.name}) was not created by Ichor for ${work.node.name}`,
+      { hint: 'The VM was not touched. Choose another `proxmox.vmid`.' },
     );
   if (found.machine.isRunning) return ACCEPTED;
   const locked = retryIfLocked(found);
@@ -48,7 +48,7 @@ export async function prepare(work: VmContext, host: string): Promise<string> {
   return work.provideImage(host);
 }
 
-/** Gives a stopped VM the hardware of the file and starts it. If that fails, it is started with the settings that it had. */
+/** Applies the chosen hardware edits to a stopped VM and starts it. On failure, starts the VM with its previous settings. */
 export async function editAndStart(
   work: VmContext,
   before: Reading,
@@ -70,7 +70,7 @@ export async function editAndStart(
     await start(work, before.host);
     throw new IchorError('failed', `${messageOf(reason)}. VM ${work.vmid} runs again with its previous settings`, {
       cause: reason,
-      hint: `Correct \`proxmox\` of ${work.node.name} in the file, or fix the cause on ${before.host}.`,
+      hint: `Correct \`proxmox\` of ${work.node.name} in the cluster file, or fix the cause on ${before.host}.`,
     });
   }
 }
@@ -94,12 +94,12 @@ async function create(work: VmContext): Promise<VmOutcome> {
   const iso = await prepare(work, host);
   const uuid = node.identity.uuid ?? derivedUuid(cluster.name, vmid);
   const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
-  work.report(`${host} makes the virtual machine ${vmid}`);
+  work.report(`${host} creates the virtual machine ${vmid}`);
   const creation = await session.create(host, vmid, wanted, { signal });
   // The next poll shows who owns the id.
   if (creation.kind === 'taken')
     return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
-  await follow(work, `making the machine ${vmid} on ${host}`, creation.task);
+  await follow(work, `creating the machine ${vmid} on ${host}`, creation.task);
   await setTags(work, tags);
   await edit(work, await readAgain(work), ({ action }) => action === 'grow');
   await start(work, host);

@@ -1,4 +1,4 @@
-/** The port to a Proxmox VE cluster, in Ichor's own types. Proxmox calls its hosts nodes. The calls have no guards: `machines.ts` adds those. */
+/** The interface to a Proxmox VE cluster. A "host" here is a "node" in Proxmox. These calls have no safety checks; `machines.ts` adds them. */
 
 export interface ProxmoxTarget {
   /** Any host of the Proxmox cluster; each serves the whole API. */

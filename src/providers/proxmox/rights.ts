@@ -44,7 +44,7 @@ export async function checkRights(
   }
   if (missing.length === 0) return;
   throw new IchorError('permission-denied', `Proxmox: the token lacks ${missing.join(', ')}`, {
-    hint: 'Grant them to the user, and also to the token if it has privilege separation: docs/guide/proxmox.md has the commands.',
+    hint: 'Grant these privileges to the user, and also to the token if it has privilege separation: docs/guide/proxmox.md has the commands.',
   });
 }
 

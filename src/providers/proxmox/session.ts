@@ -1,4 +1,4 @@
-/** The port's calls over any transport: paths, deadlines, shapes and errors, the same for sockets and for the simulator. */
+/** Implements `ProxmoxSession` on any transport, so that HTTPS and the simulator share paths, deadlines, response schemas and errors. */
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';

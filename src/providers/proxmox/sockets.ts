@@ -44,7 +44,7 @@ async function connect({ host, port, trust }: ProxmoxTarget, dialer: Dialer, sig
     why = 'its certificate has another fingerprint than `proxmox.fingerprint` says',
   ): Error =>
     new IchorError('identity-mismatch', `${server}: ${why}; the token was not sent`, {
-      hint: `It showed ${shown}. If \`pvenode cert info\` on that host says the same, write it as \`proxmox.fingerprint\`; or name its authority as \`proxmox.ca\`.`,
+      hint: `The certificate has the fingerprint ${shown}. If \`pvenode cert info\` on that host says the same, set \`proxmox.fingerprint\` to that value, or set \`proxmox.ca\` to the host's CA.`,
     });
   const socket = await (dialer.proxies?.connect(address, signal) ?? connectDirectly(address, signal));
   const fingerprint = trust.kind === 'fingerprint' ? trust.sha256 : undefined;

@@ -55,6 +55,6 @@ function problemOf(
 ): { readonly why: string; readonly cure?: string } | undefined {
   if (storage === undefined) return { why: 'is not there, or the token may not see it, and it is needed for' };
   if (!storage.content.includes(content))
-    return { why: 'does not take', cure: [...storage.content.filter((known) => known !== ''), content].join(',') };
+    return { why: 'does not accept', cure: [...storage.content.filter((known) => known !== ''), content].join(',') };
   return storage.isActive ? undefined : { why: 'is not active, and it is needed for' };
 }

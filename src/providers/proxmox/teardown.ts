@@ -73,7 +73,7 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
     const locked = retryIfLocked(reading);
     if (locked !== undefined) return locked;
     work.report(`VM ${work.vmid} gets a new system disk`);
-    // The CSI driver attaches its volumes again where pods need them. Left attached, Talos could take one for its install disk.
+    // Detach CSI volumes, so that Talos cannot select one as its install disk. The CSI driver reattaches them when pods need them.
     const detached = reading.machine.disks.filter(isCsiVolume).map(({ key }) => key);
     await update(work, reading, { set: newSystem(work, reading, source), delete: detached });
     reading = await readAgain(work);
@@ -106,7 +106,7 @@ async function deleteReplaced(
   const { disks } = reading.machine;
   if (disks.some(({ role, volume }) => role === 'system' && volume === system))
     throw new IchorError('failed', `VM ${work.vmid} still has its old system disk ${system}`, {
-      hint: 'Check its tasks and pending changes in Proxmox, then run the command again.',
+      hint: 'Check the tasks and pending changes of the VM in Proxmox, then run the command again.',
     });
   const old = disks.filter(({ role, volume }) => role === 'replaced' && volumes.includes(volume));
   if (old.length === 0) return reading;

@@ -61,7 +61,7 @@ function creationRuleFor(text: string, config: string, path: string): CreationRu
     };
   }
   throw new IchorError('invalid-input', `${config} has no creation rule that matches ${local}`, {
-    hint: 'Add a rule with a path_regex for it; sops refuses to encrypt the file as well.',
+    hint: 'Add a rule whose path_regex matches the file; sops refuses to encrypt the file as well.',
   });
 }
 
@@ -89,7 +89,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       ruleOf(rule, config);
       const recipients = recipientsOf(rule);
       if (recipients.some((recipient) => recipient.startsWith('AGE-SECRET-KEY-')))
-        return [finding('error', 'it names a secret key', 'Write the public half (age1…), and make a new key.')];
+        return [finding('error', 'it names a secret key', 'Generate a new key, and list only its public key (age1…).')];
       return recipients.length > 0
         ? []
         : [finding('warning', 'it names no age recipient; Ichor cannot encrypt files for it')];

@@ -43,7 +43,7 @@ export async function unwrapKey(metadata: SopsMetadata, file: string, identities
       ? `no key to open ${file}`
       : `${file} opens with keys of ${threshold} of its ${groups.length} key groups, but keys were found for only ${parts.length}`;
   throw new IchorError('secret-unavailable', `${need}; it is encrypted for ${fitting.join(', ')}`, {
-    hint: `Looked in: ${identities.looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with the key of one of them.`,
+    hint: `Looked in: ${identities.looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with the private key of one of these recipients.`,
   });
 }
 

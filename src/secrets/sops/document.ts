@@ -152,7 +152,7 @@ function keyOf(walk: Walk, pair: Pair): string {
   const text = String(key.value ?? '');
   if (key.type === 'PLAIN' && resolvePlain(text).type !== 'str') {
     throw new IchorError('invalid-input', `${walk.file} has the key ${text}, which SOPS does not read as a string`, {
-      hint: `Write it in quotes: "${text}".`,
+      hint: `Write the key in quotes: "${text}".`,
     });
   }
   return text;

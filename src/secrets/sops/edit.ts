@@ -90,7 +90,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
       'invalid-input',
       `${file}: ${path.join('.')} cannot be added: there is a list, a map or a value in braces`,
       {
-        hint: 'Change it with an editor: ichor secrets decrypt, then encrypt.',
+        hint: 'Change the file with an editor: ichor secrets decrypt, then encrypt.',
       },
     );
   }

@@ -57,7 +57,7 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   }
   if (document.collections[0]?.isFlow !== false) {
     throw new IchorError('invalid-input', `${context.file} must be a YAML map in block form to be encrypted`, {
-      hint: 'Write it without the outer braces.',
+      hint: 'Write the map without the outer braces.',
     });
   }
   const rule = encryption.rule ?? DEFAULT_RULE;
@@ -295,7 +295,7 @@ function openLeaf(leaf: Leaf, isEncryptedByRule: boolean | undefined, dataKey: U
   const plain = value.type === 'str' ? decryptText(value.text, dataKey, additionalDataFor(leaf.path)) : undefined;
   if (plain === undefined) {
     throw new IchorError('invalid-input', `${file}: ${leaf.path.join('.')} cannot be decrypted`, {
-      hint: 'It is unencrypted where it should be encrypted, was moved from another place, or is damaged.',
+      hint: 'The value is unexpectedly in plaintext, was moved from another key, or is damaged.',
     });
   }
   return { leaf, value: typedValue(plain.type, plain.text, `${file}: ${leaf.path.join('.')}`), isEncrypted };

@@ -133,7 +133,7 @@ function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): st
 /** Lists critical alerts first, since long messages are truncated. */
 function linesOf({ started, resolved, applied, isRemoved }: Change): readonly string[] {
   const all = [
-    ...(isRemoved === true ? ['Its file is gone, so it gets no alerts and no backups.'] : []),
+    ...(isRemoved === true ? ['The cluster file is gone, so the cluster gets no alerts and no backups.'] : []),
     ...started
       .toSorted((one, other) => one.severity.localeCompare(other.severity))
       .map(({ severity, summary, fix }) => `${severity}: ${summary}${fix === undefined ? '' : ` (${fix})`}`),

@@ -1,4 +1,4 @@
-/** A receiver of alerts. Its URL is often its password, so no message, log line or metric has any part of it. */
+/** Sends alerts to a webhook. A webhook URL is often a secret, so it never appears in messages, logs or metrics. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';

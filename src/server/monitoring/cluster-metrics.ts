@@ -98,7 +98,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     ['node'],
     ({ evidence }) => evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
   ),
-  ichor_run_active: clusterMetric('1 while a run of any computer changes the cluster.', ({ run }) => run !== undefined),
+  ichor_run_active: clusterMetric(
+    '1 while a run on any computer is changing the cluster.',
+    ({ run }) => run !== undefined,
+  ),
   ichor_plan_steps: pollMetric(
     'Steps that `ichor apply` would run now, or in a maintenance window.',
     ['when'],
@@ -108,7 +111,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     ],
   ),
   ichor_node_info: pollMetric(
-    'Always 1; the versions are those that run.',
+    'Always 1; the labels show the running versions.',
     ['node', 'role', 'talos', 'kubelet'],
     (sight) =>
       sight.inventory.bindings.map(({ spec: { name, role }, seen: { facts } }) => [
@@ -120,7 +123,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_node_ready: nodeMetric('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
     kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
   ),
-  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node away.', ({ node }, sight) =>
+  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node out of service.', ({ node }, sight) =>
     isPlannedOutage(sight, node),
   ),
   ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {

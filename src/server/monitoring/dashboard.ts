@@ -1,4 +1,7 @@
-/** A Grafana dashboard for the metrics of `ichor watch`. It asks for its data source, so it can be imported or provisioned as it is. */
+/**
+ * A Grafana dashboard for the metrics of `ichor watch`. The data source is a variable, so the dashboard can be imported or provisioned
+ * unchanged.
+ */
 
 interface Panel {
   readonly type: 'stat' | 'table' | 'timeseries' | 'state-timeline';

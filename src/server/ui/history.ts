@@ -8,7 +8,7 @@ import type { AlertsView, AlertView } from './model.ts';
 
 const MOST_ENDED = 50;
 
-/** Shorter problems are shown but not kept in the history. A node that dies during an observation fails many checks once. */
+/** Problems shorter than this are shown but not kept in the history, because a node that dies during a poll briefly fails many checks. */
 const KEPT_AFTER_MS = 60_000;
 
 interface Remembered extends AlertState {

@@ -20,7 +20,7 @@ export interface RunEnds {
   readonly finished: (RunEvent & { readonly kind: 'run-finished' }) | undefined;
 }
 
-/** The wait for health at the end of a run can last ten minutes without an event. */
+/** A run without events for this long is presumed dead. The final health wait can last ten minutes without an event. */
 const SILENCE_MS = 11 * 60_000;
 
 const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
@@ -51,7 +51,7 @@ export function runSummary(
     };
   if (isNewest && now - heardAt < SILENCE_MS)
     return { ...head, word: 'running', tone: 'busy', endedAt: undefined, message: '' };
-  const message = isNewest ? 'It was killed, or waits for an answer at its terminal.' : 'It was killed.';
+  const message = isNewest ? 'The run was killed, or is waiting for an answer at its terminal.' : 'The run was killed.';
   return { ...head, word: 'no end recorded', tone: 'idle', endedAt: last.time + shiftMs, message };
 }
 
