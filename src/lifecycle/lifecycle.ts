@@ -58,7 +58,7 @@ export interface LifecycleParts extends StatusParts {
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly powerOf?: PowerOf;
-  /** The secrets were made for this run, so no machine has been a node of this cluster. */
+  /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean;
   /** Gets every event, in order. */
   readonly sink: EventSink;
@@ -259,7 +259,7 @@ async function locked(
   if (attempt.kind === 'taken') {
     const { command, pid, host } = attempt.owner;
     throw new BusyError(`${cluster.name} is being changed by \`${command}\` (process ${pid} on ${host})`, {
-      hint: `Wait for it or stop it. The next run continues its work.${attempt.path === undefined ? '' : ` If that process has ended, delete ${attempt.path}.`}`,
+      hint: `Wait for that run or stop it. The next run continues where it stopped.${attempt.path === undefined ? '' : ` If that process has ended, delete ${attempt.path}.`}`,
     });
   }
   const { lost } = attempt.lock;

@@ -107,7 +107,7 @@ describe('a reset', () => {
     const result = await ask(home, { ...whole, node: 'w-1' });
 
     expect(result).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm erase:w-1') });
-    expect(result.message).toContain('would lose the config of w-1 (STATE), images, logs and what pods keep on w-1');
+    expect(result.message).toContain('would lose the config of w-1 (STATE), images, logs and pod data on w-1');
     expect(home.simulation.faults.calls.get('w-1 Reset')).toBeUndefined();
   });
 

@@ -45,7 +45,7 @@ describe('a machine is replaced under the same name', () => {
     expect(errors.map(({ node }) => node)).toEqual(replaced);
     for (const { message, hint } of errors) {
       expect(message).toContain('is another one: its hardware addresses are 00:23:24:00:00:1');
-      expect(hint).toContain('switch this one off');
+      expect(hint).toContain('switch the old machine off');
     }
     expect(after.changes().filter((call) => call.startsWith('new-'))).toEqual([]);
   });

@@ -152,7 +152,7 @@ test('volumes get the disks that were meant, EPHEMERAL shrinks by a wipe, and a 
 
   await edit('talos: v1.13.9', 'talos: v1.14.1');
   await edit('      disk: /dev/sda\n    volumes', '      disk: /dev/sdb\n    volumes');
-  expect(await ichor('apply --yes', 4)).toContain('`install.disk` takes /dev/sdb, and Talos runs from /dev/sda');
+  expect(await ichor('apply --yes', 4)).toContain('`install.disk` matches /dev/sdb, and Talos runs from /dev/sda');
 });
 
 // @proves F0-15

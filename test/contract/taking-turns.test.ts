@@ -51,7 +51,7 @@ test('a control plane that somebody else drains is waited for, and of two runs t
   expect(lost).toMatchObject({
     exit: 4,
     message: expect.stringMatching(/home is being changed by `ichor apply` \(process \d+ on (one|two), run /),
-    hint: expect.stringContaining('Wait for it or stop it'),
+    hint: expect.stringContaining('Wait for that run'),
   });
   expect(one.events.concat(two.events)).toContainEqual(
     expect.objectContaining({ kind: 'step-waiting', what: expect.stringContaining('cp-3 is upgrading') }),

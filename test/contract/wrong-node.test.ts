@@ -49,7 +49,7 @@ test('the last control plane that is left keeps its etcd data unless that is nam
 
   expect(await run.work(reset('cp-1', true))).toMatchObject({
     exit: 4,
-    message: expect.stringContaining('no majority'),
+    message: expect.stringContaining('no quorum'),
   });
   expect(await run.work(reset('cp-1'))).toMatchObject({
     exit: 4,

@@ -267,7 +267,7 @@ test('a node that does not come back is named before the deadline, with the boot
 
   const { code, stderr } = await run.ended;
   expect(code).toBe(130);
-  expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never take one that says "Reset"/);
+  expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never choose one that says "Reset"/);
 });
 
 // @proves F0-12

@@ -181,7 +181,7 @@ describe('a cluster whose machine is still to be made', () => {
 
     expect(result.code).toBe(4);
     expect(result.stderr).toMatch(
-      /cp-1: the virtual machine 301 is there on atlas, called cp-1; Ichor did not make it/,
+      /cp-1: the virtual machine 301 is there on atlas, called cp-1; Ichor did not create it/,
     );
     expect([await calls('create'), await calls('start')]).toEqual([1, before]);
   });

@@ -207,7 +207,7 @@ describe('volumes of one node, one after another', () => {
     await simulator.clear();
 
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('is mounted or in use')]);
-    expect(refused.stderr).toContain('Nothing on it was lost');
+    expect(refused.stderr).toContain('No data was lost');
     expect((await wipe('--dry-run')).code).toBe(2);
   });
 

@@ -91,7 +91,7 @@ test.each([
   ],
   ['a newer Kubernetes is an upgrade', ['v1.36.3', 'v1.36.4'], 2, 'kube-apiserver on cp-1'],
   ['another name is a rename', ['w-1:', 'w-9:'], 2, '--confirm rename:w-9'],
-  ['another MAC is another machine', ['00:00:11"', '00:00:99"'], 4, 'switch this one off first'],
+  ['another MAC is another machine', ['00:00:11"', '00:00:99"'], 4, 'switch the old machine off first'],
   ['a node that is gone is named with its command', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],
 ])('as on running nodes, %s', async (_, [from = '', to = ''], code, text) => {
   const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${WORKER}\n`);

@@ -22,7 +22,7 @@ export function stateFindings(wanted: WantedAddon, { installed, foreign }: Addon
       severity: 'notice',
       rule: 'addon-not-in-effect',
       message: `${secret} and differs from the file, whose value has no effect`,
-      hint: `Change it through its owner, or take all of ${title} with \`ichor apply --confirm adopt:addon/${addon}\`.`,
+      hint: `Change the Secret through its owner, or let Ichor manage all of ${title} with \`ichor apply --confirm adopt:addon/${addon}\`.`,
     })),
     ...staleUntilDeleted.map((workload): Finding => ({
       severity: 'warning',
@@ -33,14 +33,16 @@ export function stateFindings(wanted: WantedAddon, { installed, foreign }: Addon
     ...notCompared.map((message): Finding => ({
       ...byRule('addon-not-compared'),
       message,
-      hint: 'The cluster keeps its value. To send a new one, make it available, or delete the Secret and run `ichor apply`.',
+      hint: 'The Secret keeps its current value. To change it, make the new value available to Ichor, or delete the Secret and run `ichor apply`.',
     })),
   ];
 }
 
 function ownerFinding(title: string, { name, owner, version, ignored }: ForeignAddon): Finding {
   const differences = ignored.length === 0 ? '' : ` (not in effect: ${ignored.join(', ')})`;
-  const first = /^(?:Flux|Argo)/.test(owner) ? ' Take it out of Git first, without pruning or uninstalling it.' : '';
+  const first = /^(?:Flux|Argo)/.test(owner)
+    ? ' First remove the add-on from Git, without pruning or uninstalling it.'
+    : '';
   return {
     severity: 'notice',
     rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
@@ -73,7 +75,7 @@ export function updateFindings(
     {
       ...byRule('addon-not-compared'),
       message: `the change of ${title} was not checked for immutable fields: ${preview.failure}`,
-      hint: '`ichor apply` checks them before it changes the add-on.',
+      hint: '`ichor apply` checks for immutable fields before it changes the add-on.',
     },
   ];
 }

@@ -70,7 +70,7 @@ export function needsWrite(wanted: WantedAddon, state: AddonState): boolean {
   return needsUpdate(wanted, state) || repairsOf(wanted, state).length > 0;
 }
 
-/** Nothing is left to do but wait. */
+/** True if the add-on needs no more writes, so that a step only has to wait for it to be ready. */
 export function isApplied(wanted: WantedAddon, state: AddonState): boolean {
   return !needsWrite(wanted, state) && (state.installed?.handedOver.length ?? 0) === 0;
 }

@@ -53,7 +53,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
           {
             ...byRule('cni-lacks-for-talos'),
             message: `${place} in Git lacks values that ${title} needs on Talos: ${missing.join('; ')}`,
-            hint: 'Add them in Git before you run `ichor apply`.',
+            hint: 'Add the missing values in Git before you run `ichor apply`.',
             ...where,
           },
         ]),

@@ -79,7 +79,7 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
   const { cluster, observation, digest, confirmed } = draft.input;
   const { name, title, product } = recipe;
   const consent = { subject: `addon/${name}`, need: 'override' } as const;
-  const adoption = `Ichor takes all of ${title}, and the file's version and values replace those that run`;
+  const adoption = `Ichor takes over ${title}, and the cluster file's version and values replace the running ones`;
   const adopts =
     foreign === undefined
       ? confirmed?.has(`adopt:addon/${name}`) === true
@@ -116,7 +116,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
   // The update needs this consent unless the file now has the edited values, which is known only after rendering.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
-    const loss = `the update of ${recipe.title} undoes other people's edits; without this consent it stops if it meets one`;
+    const loss = `the update of ${recipe.title} undoes other people's edits; without this consent, the update stops if it finds such an edit`;
     requestConsent(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
   }
   const change = versionChange(recipe, running);
@@ -260,6 +260,6 @@ function waitsForNetwork({ title }: Recipe): Finding {
   return {
     ...byRule('waits-for-cni'),
     message: `${title} is not installed yet: its pods need a network, and the file says \`cni: none\``,
-    hint: 'Run `ichor apply` again once the CNI runs, or name it in `network.cni`.',
+    hint: 'Run `ichor apply` again once the CNI runs, or set a CNI in `network.cni`.',
   };
 }

@@ -14,7 +14,10 @@ export function runningFor(step: AddonStep, platform: PlatformObservation): read
   return step.args.addon === 'gitops' ? platform.gitOpsTools : [];
 }
 
-/** Two networks on one node break both, and two GitOps tools undo one another's changes. */
+/**
+ * Reports a running product that conflicts with the desired one. Two CNIs on one node break each other, and two GitOps tools undo each other's
+ * changes.
+ */
 export function otherProduct(
   step: AddonStep,
   platform: PlatformObservation,
@@ -33,11 +36,11 @@ export function otherProduct(
   return isNetwork(step)
     ? {
         message: `the cluster has the network of ${present ?? 'another CNI'}, and the file asks for ${title}`,
-        hint: `Ichor does not exchange the CNI of a running cluster: pods lose their network meanwhile. Name the one that runs in \`network.cni\`, or follow the migration guide of ${title}.`,
+        hint: `Ichor does not exchange the CNI of a running cluster: pods would lose their network. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}.`,
       }
     : {
         message: `the cluster is synced by ${present ?? 'another tool'}, and the file asks for ${title}`,
-        hint: `Two GitOps tools undo one another's changes. Name the one that runs in \`gitops\`, or take it away first${installed === undefined ? '' : ': leave `gitops` out of the file and run `ichor apply --confirm remove:addon/gitops`'}.`,
+        hint: `Two GitOps tools undo one another's changes. Set the running tool in \`gitops\`, or remove that tool first${installed === undefined ? '' : ': leave `gitops` out of the file and run `ichor apply --confirm remove:addon/gitops`'}.`,
       };
 }
 

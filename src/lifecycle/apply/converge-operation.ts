@@ -111,7 +111,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   return outcomes;
 }
 
-/** The record is in Kubernetes, which may have come up during the round that failed. */
+/** Records the applied settings after a failed round. The record is stored in Kubernetes, which may have come up only during that round. */
 async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
   const nodes = parts.cluster.nodes.map(({ name }) => name);
   const seen = await parts.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
@@ -139,7 +139,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
     patienceOf(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
     signal,
   );
-  // The marks of a rebuild are removed after this.
+  // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
   Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
   if (barring)
     return {
@@ -163,7 +163,10 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   return { exit: 0, message: [`${parts.cluster.name} is up`, remark ?? []].flat().join('; ') };
 }
 
-/** A VIP whose owner was cut off moves when its etcd lease of a minute ends. */
+/**
+ * How long to wait for transient problems to clear. For example, a VIP moves off a disconnected node only when its one-minute etcd lease
+ * expires.
+ */
 const SETTLE_MS = 90_000;
 /** Checks that pass only a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);

@@ -91,12 +91,12 @@ function configDifferences(
   const found = running.filter(({ wasFound }) => wasFound === true);
   const others = running.filter(({ wasFound }) => wasFound !== true);
   const unrest = draft.barred.has(observed.node)
-    ? 'nothing is changed there as long as there is an error about this node'
+    ? 'this node is not changed while the plan reports an error about it'
     : whyNothingChanges(draft, observed.node);
   const held = whyNotChanged(draft.input.cluster, draft.input.observation, observed.node);
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
   const unready = isChanging
-    ? `an earlier run has begun to change the network of ${observed.node}: this follows when that is done`
+    ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
     : 'it waits until the node runs';
   const needsWord =
     node !== undefined &&
@@ -157,7 +157,8 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: ChangeB
   const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
-  if (difference.awaitsUpgrade === true) return 'it follows once the node runs the Talos version of the file';
+  if (difference.awaitsUpgrade === true)
+    return 'the change is applied once the node runs the Talos version in the cluster file';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: the record of whether it came from the file is stored there. `ichor apply --prune` removes it anyway';
@@ -199,7 +200,7 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: ChangeB
         `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
       );
     case 'volumes':
-      return held ?? 'it is not sent: the message about this volume or node says why';
+      return held ?? 'the change is not sent: see the message about this volume or node';
     case undefined:
       return 'it is left as it is';
   }

@@ -66,7 +66,7 @@ import { planVersions, type PlannedVersions } from './versions.ts';
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
 
-/** A pass sees the steps of those before it. */
+/** The planner passes, in order. Each pass sees the steps that earlier passes added. */
 const PASSES: readonly Pass[] = [
   (draft) => planLeftovers(draft),
   planFormerRoles,

@@ -91,7 +91,7 @@ function laggingVersions({ cluster, observation, rendered }: PlanInput): readonl
   );
 }
 
-/** A machine in maintenance is not upgraded: it is installed with the version of the file. */
+/** The Talos version of a configured node. Undefined in maintenance mode, since such a machine is installed rather than upgraded. */
 function talosOf(observation: Observation, name: string): string | undefined {
   const seen = nodeIn(observation, name);
   return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;

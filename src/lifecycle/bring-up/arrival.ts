@@ -81,7 +81,11 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
-    preconditions: ['it answers in maintenance', 'its identity matches the file', 'its own dry run accepts the config'],
+    preconditions: [
+      'it answers in maintenance',
+      'its identity matches the file',
+      'the node accepts the config in a dry run',
+    ],
     facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['identity', 'disks'])],
     waitsFor: planned(draft, [`reach-node/${node.name}`, `remove-member/${node.name}`, `delete-node/${node.name}`]),
     waitingFor: `${node.name} to leave maintenance with its config`,

@@ -40,7 +40,7 @@ function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} has Talos ${talos} on its disk, and cannot start with that before its upgrade to ${node.talos}: ${why}`,
-    hint: `If it still runs, upgrade it first with \`ichor apply\`. Else write \`talos: ${talos}\` for now, or wipe its disk and boot an image of ${node.talos}.`,
+    hint: `If the node is still running, upgrade it first with \`ichor apply\`. Otherwise set \`talos: ${talos}\` for now, or wipe its disk and boot an image of ${node.talos}.`,
   });
 }
 
@@ -53,7 +53,7 @@ export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config
       severity: 'warning',
       rule: 'boot-media-too-old',
       message: `${node.name} will wait in Talos ${talos}, which refuses its config for ${node.talos}`,
-      hint: `\`ichor apply\` then starts it with ${talos} and upgrades it, if the cluster and its settings allow that. To be sure, upgrade it first.`,
+      hint: `\`ichor apply\` then starts the node with ${talos} and upgrades it, if the cluster and the node's settings allow that. To be safe, upgrade the node before the reset.`,
     }),
   ];
 }

@@ -65,7 +65,7 @@ function removedFinding({ node, seen }: Plane): Finding {
   return findingAboutNode(node, {
     ...byRule('etcd-member-removed'),
     message: `${node.name} was removed from etcd and still has its old data, which keeps it from joining again`,
-    hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes it, and then it joins. The other members have the cluster's data.`,
+    hint: `\`ichor reset ${shellWord(node.name)} ${etcdVolumes(seen).join(' ')} --no-graceful\` wipes the old etcd data, so that the node can rejoin. The other members have the cluster's data.`,
   });
 }
 
@@ -88,7 +88,7 @@ function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
     ...byRule('etcd-kept-alone'),
     message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none: no new etcd is bootstrapped beside it`,
     hint: [
-      `If it is only starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, it has lost its majority for good.`,
+      `If etcd is still starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, etcd has permanently lost quorum.`,
       RECOVER,
       `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(seen)}\`, then run \`ichor apply\`.`,
     ].join(' '),
@@ -118,7 +118,7 @@ function separateFinding(clusters: readonly SeparateEtcd[], observation: Observa
   return {
     ...byRule('separate-etcds'),
     message: `the control planes belong to ${clusters.length} separate etcd clusters: ${clusters.map(describeCluster).join('; ')}`,
-    hint: `Somebody has bootstrapped more than once. ${advice} Then run \`ichor apply\`: they join.`,
+    hint: `Somebody has bootstrapped more than once. ${advice} Then run \`ichor apply\` to rejoin the reset nodes.`,
   };
 }
 

@@ -43,7 +43,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
   if (away.length > 0)
     return warning(
       `${away.join(', ')} ${plural(away.length, 'does', 'do')} not answer. ${unless}`,
-      'Switch the control planes on: with their data, the cluster comes back by itself. If that is lost, run `ichor restore FILE` instead.',
+      'Switch the control planes on: with their data, the cluster comes back by itself. If their data is lost, run `ichor restore FILE` instead.',
     );
   if (hiding.length > 0)
     return warning(
@@ -67,7 +67,7 @@ export function planReboot(draft: Draft, node: NodeSpec): void {
     args: { cni: cluster.network.cni.kind },
     because: `${node.name} was kept: ${earlierClusterText(observed)}`,
     impact: 'reboot',
-    preconditions: ['the new cluster answers and has a Node', 'it does not know this one'],
+    preconditions: ['the new cluster answers and has a Node', 'this node is not registered in the new cluster'],
     facts: factDigests(draft, observed, ['bootId']),
     waitsFor: planned(draft, ['kubernetes-api', ...planes.map(({ name }) => `node-ready/${name}`)]),
     waitingFor: `${node.name} to come back and to be Ready in the new cluster`,

@@ -135,7 +135,7 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
         findingAboutNode(node, {
           ...byRule('install-disk-missing'),
           message: `${node.name} has no disk to install to: ${chosen.why}`,
-          hint: 'With such a selector the node takes its config and stays in maintenance. Correct `install.disk`.',
+          hint: 'If no disk matches, the node accepts its config but stays in maintenance mode. Correct `install.disk`.',
         }),
       ];
     case 'ambiguous':

@@ -26,7 +26,7 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
   if (!installs && place === 'installing')
     return waitFor(
       `${node} to open its API with its config`,
-      hint ?? 'A worker opens it only once a control plane runs.',
+      hint ?? 'A worker opens its Talos API only once a control plane runs.',
     );
   switch (place) {
     case 'installing':
@@ -38,13 +38,14 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
     case 'unseen':
       return waitFor(
         `${node} to come back with its config (nothing answers at its address; an install and slow firmware can take 30 minutes)`,
-        hint ?? 'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+        hint ??
+          'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
       );
     case 'rebooting':
       return waitFor(
         `${node} to start again (nothing answers at its address; the firmware of a server can take 10 minutes)`,
         hint ??
-          'Its address may have changed with the config: `ichor discover` lists what answers on the network. If it is off, switch it on.',
+          'The config may have changed the address of the node: `ichor discover` lists what answers on the network. If it is off, switch it on.',
       );
     case 'halted':
       return waitFor(
@@ -55,7 +56,8 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
     default:
       return waitFor(
         `${node} to come back with its config (${why})`,
-        hint ?? 'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+        hint ??
+          'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
       );
   }
 }

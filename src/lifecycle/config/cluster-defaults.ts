@@ -38,7 +38,7 @@ export function withClusterDefaults(observation: Observation): Observation {
   return nodes.every((seen, index) => seen === observation.nodes[index]) ? observation : { ...observation, nodes };
 }
 
-/** A node that got its config from a file or a boot server has the defaults of a new cluster. */
+/** Reports nodes with new-cluster defaults that the other nodes lack. This happens if a node got its config from a file or a boot server. */
 export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
   const lackedBeside = lackedByOthers(input.observation);
   const unlike = input.observation.nodes.flatMap((seen) => {

@@ -9,7 +9,7 @@ export async function deleteKubeVipPod({ objects: server }: KubernetesSession, n
   const pod = pods.find((candidate) => text(map(candidate, 'spec'), 'nodeName') === node && isKubeVip(candidate));
   if (pod === undefined)
     throw new IchorError('refused', `${node} has the VIP, and no pod of kube-vip runs there`, {
-      hint: '`kubectl get pods -n kube-system -o wide` shows where it runs. Nothing was changed.',
+      hint: '`kubectl get pods -n kube-system -o wide` shows where kube-vip runs. Nothing was changed.',
     });
   await server.remove({ ...place, name: pod.metadata.name }, pod.metadata.uid, { signal });
 }

@@ -17,7 +17,7 @@ import { findingAboutNode } from '../core/step/node-finding.ts';
 /** The facts that `notInEffectOn` uses. */
 export const EFFECT_FACTS: readonly FactName[] = ['ineffective', 'notInEffect', 'kubernetesNode', 'nodeDrift'];
 
-/** A node that the plan changes, or that still boots, is judged by the plan of the next round. */
+/** Reports settings that are not in effect. Nodes that are booting, or that this plan changes, are checked in the next round. */
 export function planReadBacks({ input, steps, differences }: Draft): readonly Finding[] {
   const changing = new Set(steps.flatMap(({ node, impact }) => (impact === 'none' ? [] : node)));
   return input.cluster.nodes.flatMap((node) => {
@@ -47,7 +47,7 @@ export function firecrackerFindings({ input: { cluster, rendered, images, observ
       return findingAboutNode(node, {
         ...byRule('not-in-effect'),
         message: `${node.name}: kata-fc is not in effect until it has an installer with Firecracker, which no official extension has`,
-        hint: 'Name one with `image: {installer: …}`.',
+        hint: 'Set an installer that includes Firecracker with `image: {installer: …}`.',
       });
     });
 }
@@ -127,7 +127,7 @@ function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Fi
   return [findingAboutNode(node, { ...byRule('not-in-effect'), message })];
 }
 
-/** META key 10 has a step of its own. */
+/** Reports settings that differ from the node's boot medium. Skips META key 10, which has its own step. */
 function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
   const medium = valueOf(facts.bootMedium);
   if (medium === undefined || isContainer(node)) return [];

@@ -53,7 +53,7 @@ export function drillVip(): Operation<VipHolder> {
       releaseVip.add(draft, {
         node: draft.inventory.target(owner).spec.name,
         args: { address },
-        because: 'you ask for it',
+        because: 'you requested it',
         impact: 'live',
         waitingFor: `another control plane to take ${address} over`,
         estimateMs: 10_000,

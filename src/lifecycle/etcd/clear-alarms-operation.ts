@@ -34,7 +34,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
       if (alarms.includes('CORRUPT')) throw corruption(members);
       refuseWithoutRoom(members);
       const sketch = (waitingFor: string) => ({
-        because: 'etcd has the alarm NOSPACE, and takes no writes',
+        because: 'etcd has the alarm NOSPACE, and rejects writes',
         impact: 'live' as const,
         waitsFor: draft.steps.slice(-1).map(({ id }) => id),
         waitingFor,
@@ -46,11 +46,11 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
       testWrite.add(draft, { ...sketch('a write to succeed'), args: { secrets: [] } });
       return planOf(draft);
     },
-    end: () => ({ exit: 0, message: 'etcd has no alarm, and takes writes again' }),
+    end: () => ({ exit: 0, message: 'etcd has no alarm, and accepts writes again' }),
   };
 }
 
-/** Talos can only disarm all alarms at once, and a corrupt member would then serve its data again. */
+/** The error for a CORRUPT alarm. Talos can only disarm all alarms at once, and a corrupt member would then serve its data again. */
 function corruption(members: readonly MemberReport[]): IchorError {
   const ids = members.flatMap(({ alarms }) =>
     alarms.flatMap(({ alarm, member }) => (alarm === 'CORRUPT' ? member : [])),
@@ -65,7 +65,10 @@ function corruption(members: readonly MemberReport[]): IchorError {
   );
 }
 
-/** Talos has no call that compacts, and the API server cannot compact under NOSPACE. */
+/**
+ * Throws if defragmenting would not free enough space. Compaction is not an option: Talos has no call for it, and the API server cannot
+ * compact under NOSPACE.
+ */
 function refuseWithoutRoom(members: readonly MemberReport[]): void {
   const full = members.find(({ usedBytes, quotaBytes }) => !hasRoom(usedBytes, quotaBytes));
   if (full === undefined) return;

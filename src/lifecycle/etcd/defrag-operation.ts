@@ -24,7 +24,7 @@ export function defrag(): Operation<readonly MemberReport[]> {
       planDefragmentation(draft, members);
       return planOf(draft);
     },
-    note: () => 'Each member answers no request while it is defragmented: seconds for each gigabyte.',
+    note: () => 'An etcd member does not answer while it is defragmented, which takes a few seconds per gigabyte.',
     end: () => ({ exit: 0, message: 'every member of etcd is defragmented' }),
   };
 }
@@ -41,7 +41,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
   for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
     defragmentEtcd.add(draft, {
       node: draft.inventory.target(node).spec.name,
-      because: node === leader ? 'you ask for it; the leader goes last' : 'you ask for it',
+      because: node === leader ? 'you requested it; the leader goes last' : 'you requested it',
       impact: 'live',
       waitsFor: draft.steps.slice(-1).map(({ id }) => id),
       waitingFor: `etcd on ${node} to be defragmented`,

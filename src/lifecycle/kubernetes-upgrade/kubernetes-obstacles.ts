@@ -38,7 +38,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
       return [
         obstacle(
           `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
-          'Take it out of the file, and run this again. If it was set directly on the node, `ichor apply --prune` removes it.',
+          'Remove the setting from the cluster file, and run this again. If it was set directly on the node, `ichor apply --prune` removes it.',
           node,
         ),
       ];
@@ -46,7 +46,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
     ...old.map(({ name, kubelet }) =>
       obstacle(
         `Node ${name} has kubelet ${kubelet}, too old for Kubernetes ${version}, and is not upgraded with the others`,
-        'Bring it back, or delete the Node.',
+        'Bring the node back, or delete its Node object.',
       ),
     ),
   ];
@@ -60,7 +60,7 @@ function oldProxy({ manifests }: Observation, version: string): readonly Finding
     if (runs === undefined || parseVersion(version).minor - parseVersion(runs).minor <= KUBELET_SKEW) return [];
     return obstacle(
       `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'Talos does not manage it'}`,
-      'Update it to the current version of the API servers, with the tool that manages it. Then run this again.',
+      'Update this workload to the current version of the API servers, with the tool that manages it. Then run this again.',
     );
   });
 }
@@ -73,7 +73,7 @@ function absentNodes({ cluster, observation }: PlanInput, version: string): read
   return [...silent, ...deadUnnamedNodes(cluster, observation)].map((node) =>
     obstacle(
       `the upgrade to Kubernetes ${version} waits for ${node}, which does not answer`,
-      `Bring it back, or take it out of the cluster: \`ichor remove ${shellWord(node)}\`.`,
+      `Bring the node back, or remove it from the cluster: \`ichor remove ${shellWord(node)}\`.`,
     ),
   );
 }
@@ -92,7 +92,7 @@ function lostObjects({ removedObjects: found }: Observation, version: string): r
     .map(({ resource, names, minor }) =>
       obstacle(
         `Kubernetes ${minor} does not serve ${resource} any more, and the cluster has these objects: ${names.join(', ')}`,
-        'Delete them, or migrate them to a later API version with the tool that created them.',
+        'Delete these objects, or migrate them to a later API version with the tool that created them.',
       ),
     );
 }
@@ -104,7 +104,7 @@ export function outdatedManifests({ removedObjects }: Observation): readonly Fin
     .map(({ resource, names, minor, successor }) => ({
       ...byRule('api-version-removed'),
       message: `Kubernetes ${minor} does not serve ${resource} any more, and these objects were written in that version: ${names.join(', ')}`,
-      hint: `They stay, as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old one they cannot be applied again.`,
+      hint: `The objects remain available as ${successor}. Change \`apiVersion\` in their manifests and charts: with the old version they cannot be applied again.`,
     }));
 }
 

@@ -86,8 +86,8 @@ function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding
   return {
     severity: 'notice',
     rule: FOLLOWS,
-    message: `the upgrade to Kubernetes ${version} follows in the same run, if the changes of this plan end what blocks it: ${obstacles.map(({ message }) => message).join('; ')}`,
-    hint: 'To see its steps first, apply the other changes with `kubernetes:` as it was.',
+    message: `the upgrade to Kubernetes ${version} follows in the same run, if this plan resolves these blockers: ${obstacles.map(({ message }) => message).join('; ')}`,
+    hint: 'To review the upgrade steps first, restore the previous `kubernetes:` value and apply only the other changes.',
   };
 }
 
@@ -133,7 +133,7 @@ function switchedOff({ input }: Draft): readonly Finding[] {
   return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
     ...byRule('manifest-stays'),
     message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
-    hint: `When something else does its work: \`ichor kubectl -- -n kube-system delete ${object}\`.`,
+    hint: `Once another component routes Service traffic, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
 }
 
@@ -151,7 +151,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
     {
       ...byRule('manifest-stays'),
       message,
-      hint: 'Delete them with `ichor kubectl` when nothing needs them.',
+      hint: 'Delete the objects with `ichor kubectl` when nothing needs them.',
     },
   ];
 }
@@ -322,7 +322,7 @@ function planPart(draft: Draft, { part, version, after }: PartStep): void {
     },
     because: `it is ${from}`,
     impact: name === 'kube-proxy' ? 'live' : 'restart',
-    preconditions: ['its own dry run takes the config', 'all other control planes are well'],
+    preconditions: ['the node accepts the config in a dry run', 'all other control planes are healthy'],
     facts: factDigests(draft, observed, ['kubernetesParts']),
     waitsFor: after,
     waitingFor: name === 'kube-proxy' ? `the config of ${node.name}` : `${name} ${version} to run on ${node.name}`,

@@ -89,7 +89,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     if (spec.role !== 'worker' || member?.hostname !== name || draft.barred.has(name)) return [];
     const isRunning = runningMachineOf(member, draft.input.observation) !== undefined;
     const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
-    const loss = `the member ${name}, whose name a worker has now, is removed from etcd`;
+    const loss = `the member ${name} is removed from etcd, since a worker now has that name`;
     const consent = { action: 'forget', subject: `member/${name}`, node: name, loss, need: 'optional' } as const;
     if (isThere && !isRunning && requestConsent(draft, consent)) {
       addMemberRemoval(draft, spec, member);
@@ -101,7 +101,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
         message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
         hint: isRunning
           ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(name)}\`.`
-          : `When that control plane is gone for good, ${confirmText([consentToken(consent)], 'ichor apply')} takes it off etcd's list.`,
+          : `When that control plane is gone for good, ${confirmText([consentToken(consent)], 'ichor apply')} removes its etcd member.`,
       },
     ];
   });

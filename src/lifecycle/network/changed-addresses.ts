@@ -39,7 +39,7 @@ export function renumberingFindings(
       findingAboutNode(node, {
         ...byRule('renumbering-unseen'),
         message: `${node.name} is not reached, and may still have its old address`,
-        hint: `Nothing is planned for it. If it runs, name its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
+        hint: `Nothing is planned for this node. If it is running, pass its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
       }),
     ),
     ...tokens,
@@ -70,7 +70,7 @@ function moveBlocker(
       message: `${where}, which ${holder} has at present`,
       hint: isLeaving
         ? `It moves when ${holder} has moved.`
-        : `Write a free address into the file. Two nodes swap their addresses by way of a third one.`,
+        : `Write a free address into the file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }
   const unrest = whyNotDisrupted(cluster, observation, node.name);
@@ -78,7 +78,7 @@ function moveBlocker(
     return findingAboutNode(node, {
       ...byRule('renumbered'),
       message: where,
-      hint: `Nothing is planned for it: ${unrest}.`,
+      hint: `Nothing is planned for this node: ${unrest}.`,
     });
   if (confirmed.has(`move:${node.name}`)) return undefined;
   const [first] = unnamed;
@@ -88,7 +88,7 @@ function moveBlocker(
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      hint: `If you want it to move, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Else put the address in the file back.`,
+      hint: `To move the node, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }
@@ -122,7 +122,10 @@ function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeS
   });
 }
 
-/** The API server rejects tokens from the old issuer, and the kubelet renews a pod's token only after 48 minutes. */
+/**
+ * Warns if the token issuer changes. The API server rejects tokens from the old issuer, and the kubelet renews a pod's token only after 48
+ * minutes.
+ */
 function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const [former] = controlPlanes(cluster).flatMap((node) => {
     const seen = nodeIn(observation, node.name);
@@ -136,7 +139,7 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
   return [
     {
       ...byRule('issuer-changes'),
-      message: `the tokens of running pods name ${former} as their issuer: with another one the Kubernetes API refuses these pods for up to an hour`,
+      message: `the tokens of running pods name ${former} as their issuer: if the issuer changes, the Kubernetes API refuses these pods for up to an hour`,
       hint: `Restart the pods afterwards, also those of kube-system. Or keep the issuer by a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
     },
   ];
@@ -161,7 +164,7 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
     return findingAboutNode(node, {
       ...byRule('reservation-differs'),
       message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
-      hint: `Change the reservation there, then \`ichor reboot ${shellWord(node.name)}\`.`,
+      hint: `Change the reservation on the DHCP server, then run \`ichor reboot ${shellWord(node.name)}\`.`,
     });
   });
 }
@@ -212,7 +215,7 @@ function changeOf(differences: readonly ConfigDifference[], path: RegExp): Confi
   return differences.find((difference) => path.test(difference.path));
 }
 
-/** The VIP is an interface field up to Talos 1.11, and later a document named after the address. */
+/** Finds the VIP in the running config: an interface field up to Talos 1.11, and later a document named after the address. */
 function runningVip(differences: readonly ConfigDifference[]): string | undefined {
   const field = changeOf(differences, /\bvip\.ip$/);
   const [, name] =

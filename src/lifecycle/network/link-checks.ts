@@ -23,7 +23,7 @@ interface LinkOwner {
 }
 
 export function checkLinks(cluster: Cluster, node: NodeSpec, observed: readonly ObservedLink[]): readonly LinkRemark[] {
-  // The links that a runtime gives a container are of the kind veth.
+  // In a container, count the ethN links as physical, although the runtime creates them as veth links.
   const physical = observed.filter((link) => link.physical || (isContainer(node) && /^eth\d+$/.test(link.name)));
   const links = configOf(cluster, node)?.links ?? [];
   const primary = primaryLink(node, links);
@@ -97,7 +97,7 @@ function namesOf({ name, mac, altNames = [] }: ObservedLink): readonly string[] 
   return [name, `enx${mac.replaceAll(':', '')}`, ...altNames];
 }
 
-/** The installed system may name its links in another way than the boot medium: `net.ifnames=0` calls them eth0, eth1 and so on. */
+/** True if a link may get this name after the install. Names can differ from the boot medium's: `net.ifnames=0` gives eth0, eth1 and so on. */
 function mayGetName({ platform, image, patches }: NodeSpec, name: string, physical: readonly ObservedLink[]): boolean {
   const isPlain = (one: string): boolean => /^eth\d+$/.test(one);
   const isPinned = hasPlainLinkNames(platform) || image.kernelArgs.includes('net.ifnames=0');

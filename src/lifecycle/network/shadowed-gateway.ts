@@ -1,6 +1,6 @@
 /**
- * META, a cloud-init drive and `ip=` each give a node a default route with the metric that a config's route has too. The kernel then refuses
- * the config's new gateway, so a trial has to give that gateway a better metric.
+ * A default route from META, a cloud-init drive or `ip=` has the same metric as a route from the config. The kernel then rejects the config's
+ * new gateway, so a trial must give that gateway a lower metric.
  */
 import { isIP } from 'node:net';
 import { isMap, isScalar, isSeq, parseAllDocuments, visit } from 'yaml';

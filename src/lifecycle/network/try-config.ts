@@ -25,7 +25,7 @@ export async function keepTriedConfig(
   nodeName: string | undefined,
 ): Promise<ActionOutcome> {
   const trial = await openTrial(name, context);
-  if (trial === undefined) return { kind: 'retry', why: `${name} to take a new connection` };
+  if (trial === undefined) return { kind: 'retry', why: `${name} to accept a new connection` };
   const { node, held } = trial;
   if (held === undefined || !isInTryMode(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
   const goal = { config: held.active.text, nodeName };
@@ -75,11 +75,11 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
     why = outcome.why;
   }
   throw new IchorError('failed', `${name} has not kept its new network. It last waited for: ${why}`, {
-    hint: `Correct the gateway of ${name} in the file, and run this again. The nodes after it were not changed.`,
+    hint: `Correct the gateway of ${name} in the file, and run this again. Later nodes were not changed.`,
   });
 }
 
-/** A change of the network may swallow the answer to the call that made it. */
+/** Ignores connection errors, since a network change can cut off the response to the call that applied it. */
 function ignoreConnectionLoss(reason: unknown): undefined {
   if (isTalosError(reason, 'unreachable', 'deadline')) return undefined;
   throw reason;
@@ -145,8 +145,8 @@ async function closesApiServer(
 }
 
 /**
- * A Node stays Ready for 40 s after its kubelet was cut off, but the kubelet renews its Lease every 10 s. Lease and config are dated by the same
- * clock, that of the node.
+ * True if the kubelet has renewed its Lease after `since`. It renews every 10 s, whereas a Node stays Ready for 40 s after losing contact.
+ * Both timestamps come from the node's clock.
  */
 async function hasReported(nodeName: string, since: number, { kubernetes, signal }: StepContext): Promise<boolean> {
   const place = { namespace: 'kube-node-lease', name: nodeName };

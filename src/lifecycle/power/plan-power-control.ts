@@ -37,10 +37,10 @@ interface Switchable extends Binding {
   readonly methods: readonly MethodReport[];
 }
 
-const IDENTITY = 'its device controls this machine, as far as it can tell';
+const IDENTITY = 'the power device controls this machine, as far as the device can report';
 
 /** Plans nothing for a machine that is on. */
-export function planPowerOn(draft: Draft, name: string, because = 'you ask for it'): void {
+export function planPowerOn(draft: Draft, name: string, because = 'you requested it'): void {
   const machine = switchable(draft, name);
   const { seen, methods } = machine;
   if (isAnswering(seen) || reportedPower(seen) === 'on') return;
@@ -157,7 +157,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   if (registered?.ready === true)
     throw refuse(
       'Kubernetes reports it Ready',
-      `If it has just died, wait a minute. Else try \`ichor power cycle ${shellWord(name)}\` first.`,
+      `If the node has just failed, wait a minute. Otherwise try \`ichor power cycle ${shellWord(name)}\` first.`,
     );
   const why = whyNotServed(node);
   if (why !== undefined) throw refuse(why, 'Choose "Reset Talos installation" in the boot menu of its ISO.');
@@ -168,7 +168,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
   )
     throw refuse(
-      'etcd has no majority without it, so its disk may have the last copy',
+      'etcd has no quorum without this node, so its disk may have the last copy of the etcd data',
       'Bring the other control planes back first, or see `ichor restore`.',
     );
   powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off'));
@@ -204,7 +204,7 @@ function switchable({ inventory, input: { cluster, observation } }: Draft, name:
   const node = cluster.nodes.find((one) => one.name === name);
   if (node === undefined || isContainer(node))
     throw new IchorError('refused', `${name} is a container, which has no power of its own`, {
-      hint: 'Start and stop it with its runtime.',
+      hint: 'Start and stop the container with its container runtime.',
     });
   const methods = methodsOf(seen);
   refuseMiswired({ spec: node, specs: inventory.bindings.map(({ spec }) => spec), observation }, methods);
@@ -244,7 +244,7 @@ function bootMethodArguments(machine: Switchable, { source }: BootChoice): Power
   const isAble = ({ boots }: MethodReport): boolean => boots.includes(source);
   if (machine.node.proxmox?.api !== undefined && !machine.methods.some(isAble))
     throw new IchorError('unsupported', `${machine.node.name} is a VM, and Proxmox has no one-time boot`, {
-      hint: `\`ichor rebuild --node ${shellWord(machine.node.name)}\` gives it a new system disk.`,
+      hint: `\`ichor rebuild --node ${shellWord(machine.node.name)}\` gives the VM a new system disk.`,
     });
   return powerMethodArguments(machine, `boot it from ${source}`, isAble);
 }
@@ -263,9 +263,9 @@ function toPowerArguments(
 function cutSketch(draft: Draft, { node: { name }, seen }: Switchable) {
   return {
     node: name,
-    because: 'you ask for it',
+    because: 'you requested it',
     impact: reportedPower(seen) === 'off' ? 'live' : 'reboot',
-    preconditions: [IDENTITY, 'a majority of etcd is left without it'],
+    preconditions: [IDENTITY, 'etcd keeps quorum without this node'],
     facts: [reachedDigest(draft, seen)],
     waitsFor: planned(draft, [`unstage-config/${name}`]),
   } as const;

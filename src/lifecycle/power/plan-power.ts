@@ -70,14 +70,15 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
     ),
   ]);
   for (const { spec } of stopped) names.delete(spec.name);
-  const message = 'the Kubernetes API does not answer: Ichor cannot tell whether nodes run that are not in the file';
+  const message =
+    'the Kubernetes API does not answer: Ichor cannot tell whether any running nodes are missing from the cluster file';
   if (names.size === 0)
     return input.observation.kubernetes.kind === 'read' ? [] : [{ ...byRule('may-stay-on'), message }];
   return [
     {
       ...byRule('stays-on'),
       message: `${[...names].join(', ')} ${plural(names.size, 'stays', 'stay')} on: the file does not describe the machine, or its Talos API does not answer`,
-      hint: 'Before you cut the power, press the power button of each. Or add the missing machines to the file, and run this again.',
+      hint: 'Before you cut the power, press the power button of each of these machines. Or add the missing machines to the file, and run this again.',
     },
   ];
 }
@@ -116,9 +117,9 @@ function addBoot(
   kind.add(draft, {
     node: spec.name,
     args: { ...captureBootState(draft, target), ...args },
-    because: 'you ask for it',
+    because: 'you requested it',
     impact: 'reboot',
-    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId']),
     waitsFor: planned(draft, [`unstage-config/${spec.name}`]),
     waitingFor: `${spec.name} to come back`,
@@ -127,7 +128,7 @@ function addBoot(
   return findings;
 }
 
-/** A killed rename has stored the new name. A boot alone would leave Kubernetes with two Nodes for the machine. */
+/** Throws if an interrupted rename has staged a new hostname. A plain reboot would leave Kubernetes with two Nodes for the machine. */
 export function refuseStoredName({ node, facts }: NodeObservation): void {
   if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
@@ -151,9 +152,9 @@ function addShutdown(
   shutDown.add(draft, {
     node: node.name,
     args: { force, isLast, ...(isWhole ? { endsCluster: true } : {}) },
-    because: isWhole ? 'the whole cluster is switched off' : 'you ask for it',
+    because: isWhole ? 'the whole cluster is switched off' : 'you requested it',
     impact: 'reboot',
-    preconditions: isWhole ? [] : ['the other control planes are there', 'a majority of etcd is left without it'],
+    preconditions: isWhole ? [] : ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['stage']),
     waitsFor: [...waitsFor, ...planned(draft, [`unstage-config/${node.name}`])],
     waitingFor: `${node.name} to be off`,
@@ -174,5 +175,5 @@ export function restartInstructions(cluster: Cluster): string {
     planes.length === 1
       ? `Begin with ${planes[0]?.name ?? 'the control plane'}: etcd and Kubernetes come back with it.`
       : `Begin with the control planes: etcd and Kubernetes come back by themselves once ${needed} of ${planes.length} run.`;
-  return `${power} ${etcd} The workers and all pods follow. \`ichor status --watch\` follows it.`;
+  return `${power} ${etcd} The workers and all pods follow. \`ichor status --watch\` shows the progress.`;
 }

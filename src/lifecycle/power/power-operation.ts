@@ -15,7 +15,7 @@ export const RUN_AGAIN = `${ACCEPTED_WORK_CONTINUES} Run the same command again 
 
 /** The hint for an interrupted command that a second run would repeat. */
 export function wouldRepeatHint(work: string): string {
-  return `${ACCEPTED_WORK_CONTINUES} If its ${work} has begun, the same command would make another one.`;
+  return `${ACCEPTED_WORK_CONTINUES} If its ${work} has begun, the same command would repeat it.`;
 }
 
 export function reboot({ node }: { readonly node: string }): Operation {
@@ -49,7 +49,7 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
     return {
       exit: 2,
       message: `an earlier rollback of ${node} was killed and is cleaned up; it runs ${runs ?? 'an unknown version'} now`,
-      hint: 'Run this again only if that is still the system that you want to leave: each rollback boots the other one.',
+      hint: 'Run this again only if the node still runs the image that you want to roll back: each rollback switches between the two installed images.',
     };
   const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
   const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
@@ -58,7 +58,7 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
     message: `${node} has booted its other system${runs === undefined ? '' : `, Talos ${runs}`}`,
     hint: isOther
       ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Set \`talos:\` in the file to the version that the node should run.`
-      : '`ichor plan` shows whether its image is that of the file.',
+      : '`ichor plan` shows whether the running image matches the cluster file.',
   };
 }
 
@@ -86,7 +86,7 @@ export function shutdownAll(): Operation {
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)
         throw new IchorError('unreachable', 'no node answers with its config', {
-          hint: 'An earlier run may have switched them off. Otherwise check that they are reachable: `ichor status`.',
+          hint: 'An earlier run may have switched the nodes off. Otherwise check that they are reachable: `ichor status`.',
         });
       const on = findings.find(({ rule }) => rule === 'stays-on');
       if (on !== undefined)

@@ -57,7 +57,7 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   buildAnew.add(draft, {
     ...(only !== undefined && { node: only }),
     args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '', ...(upgrades.length > 0 && { upgrades }) },
-    because: 'a rebuild ends as `ichor apply` does',
+    because: 'the last phase of a rebuild is `ichor apply`',
     waitsFor: steps.map(({ id }) => id),
     waitingFor: 'the next plan',
     estimateMs: plan.estimateMs,

@@ -122,7 +122,7 @@ function rebuilding(
 const RESUMED: Finding = {
   ...byRule('rebuild-continues'),
   message: 'an earlier rebuild has wiped the machines and has not ended: this run finishes it, and wipes nothing',
-  hint: '`--again` wipes them once more.',
+  hint: '`--again` wipes the machines again.',
 };
 
 function isWiping({ steps }: Plan): boolean {
@@ -165,7 +165,7 @@ function withMarks(plan: Plan, rebuilds: RebuildScope): Plan {
   return { ...plan, steps };
 }
 
-/** The file of the kept Secrets may not have existed when the cluster file was read. */
+/** Accounts for kept Secrets that this run has saved, since their file may not have existed when the cluster file was loaded. */
 function withSavedSecrets<T extends { readonly cluster: Cluster }>(
   holder: T,
   { hasSavedSecrets }: Pick<Memory, 'hasSavedSecrets'>,

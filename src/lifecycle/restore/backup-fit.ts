@@ -30,7 +30,10 @@ export interface BackupFacts {
 /** Throws if the backup is incompatible; otherwise returns any warnings. */
 export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPlaneSetup[]): readonly Finding[] {
   if (backup.contents.alarms.includes('CORRUPT'))
-    throw refusal(`${backup.path} was taken while etcd had the alarm CORRUPT`, 'Restore a backup from before that.');
+    throw refusal(
+      `${backup.path} was taken while etcd had the alarm CORRUPT`,
+      'Restore a backup from before the alarm.',
+    );
   for (const plane of planes) {
     const values = configValues(plane.config) ?? [];
     checkOwner(backup, plane, values);
@@ -70,27 +73,27 @@ function certificatesIn(value: unknown): readonly string[] {
   return pem.startsWith('-----BEGIN CERTIFICATE') ? [pem.replaceAll(/\s/g, '')] : [];
 }
 
-/** etcd starts on data of its own minor and of the one before. */
+/** Checks the backup's etcd version. etcd can start only on data from its own minor version or the previous one. */
 function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, values: readonly unknown[]): void {
   const runs = etcdVersion(plane.talos, effectiveConfig(values).etcd.image);
   const ahead = minorsAhead(runs, contents.etcd);
   if (runs === undefined || contents.etcd === undefined || ahead === 0 || ahead === 1) return;
   throw refusal(
     `${path} holds data of etcd ${minorOf(contents.etcd)}, and etcd ${minorOf(runs)} on ${plane.node} (Talos ${plane.talos}) cannot start on it`,
-    'Restore it on the Talos version that it was taken with, which `ichor backup verify` shows.',
+    'Restore the backup on the Talos version that it was taken with, which `ichor backup verify` shows.',
   );
 }
 
 function checkKubernetes({ path, contents }: BackupFacts, { node, config }: ControlPlaneSetup): readonly Finding[] {
   const runs = imageVersion(kubernetesImages(config).get('kube-apiserver') ?? '');
   const ahead = minorsAhead(runs, contents.kubernetes);
-  // In the middle of an upgrade, both versions have served this data.
+  // Accept either version for a backup taken during a Kubernetes upgrade, since both versions have served its data.
   if (ahead === 0 || minorsAhead(runs, contents.olderKubernetes ?? contents.kubernetes) === 0) return [];
   const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
   if (ahead === 1) return [{ ...byRule('restore-upgrades'), message: `${message}: the restore upgrades the data` }];
   throw refusal(
     `${message}, which ${ahead < 0 ? 'may not read it' : 'skips a minor version'}`,
-    `Restore it on ${contents.kubernetes}: write that as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,
+    `Restore the backup on ${contents.kubernetes}: set that version as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,
   );
 }
 

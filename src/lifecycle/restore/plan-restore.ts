@@ -99,7 +99,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
   return planOf(draft);
 }
 
-/** A node that reboots while the endpoint is gone may not find the cluster again. */
+/** True if one of these machines is the cluster endpoint. A node that reboots while the endpoint is down may not find the cluster again. */
 function isEndpointAmong({ input }: Draft, machines: readonly ObservedNode[]): boolean {
   return machines.some(({ node }) => wantedIp(node) === input.cluster.endpoint.host);
 }
@@ -133,7 +133,7 @@ function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]):
       : `${stranger.name} is a member of etcd, and not in the file`;
   if (why !== undefined)
     throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
-      hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good.',
+      hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good.',
     });
 }
 
@@ -144,7 +144,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
       'refused',
       `${hiddenEtcdText(hiding)}: that data would start a second etcd beside the restored one`,
       {
-        hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and stop that when it waits for etcd. Then run this again.`,
+        hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and interrupt that command when it waits for etcd. Then run this again.`,
       },
     );
 }
@@ -273,6 +273,6 @@ function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
     message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
     hint: isNew
       ? '`ichor apply` adds it afterwards.'
-      : `If it still runs, run ${reboot} afterwards: its kubelet and pods keep the replaced data.`,
+      : `If the node is still running, run ${reboot} afterwards: its kubelet and pods keep the replaced data.`,
   };
 }

@@ -63,7 +63,7 @@ function refuseLivingEtcd(observation: Observation): void {
   if (lives === undefined) return;
   const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
   throw new IchorError('refused', `${lives}: ${why}`, {
-    hint: 'Nothing was changed. Write each control plane that still runs into the file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` sets it back to a backup.',
+    hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` sets it back to a backup.',
   });
 }
 
@@ -71,11 +71,11 @@ function noData(path: string, { nodes }: Observation): IchorError {
   const hiding = nodes.filter(mayHideEtcd).map(({ node }) => node);
   if (hiding.length > 0)
     return new IchorError('not-found', `${path} does not exist, and ${hiddenEtcdText(hiding)}`, {
-      hint: `Give it its config with \`ichor apply --node ${hiding.join(',')}\`, and stop that when it waits for etcd. Then run this again.`,
+      hint: `Send the machine config with \`ichor apply --node ${hiding.join(',')}\`, and interrupt that command when it waits for etcd. Then run this again.`,
     });
   if (nodes.every(({ facts }) => facts.etcd.kind === 'unread'))
     return new IchorError('unreachable', 'no control plane answers', {
-      hint: 'Nothing was changed. `ichor status` shows what each of them does.',
+      hint: 'Nothing was changed. `ichor status` shows the state of each control plane.',
     });
   return new IchorError('not-found', `${path} does not exist, and no control plane has etcd data to save`, {
     hint: 'Name a snapshot that was saved before. Without one you can only start an empty cluster: `ichor apply`.',

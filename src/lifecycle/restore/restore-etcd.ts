@@ -28,7 +28,10 @@ export function askToForget(draft: Draft, node: string, subject: string = node):
   requestConsent(draft, { action: 'forget', subject, node, loss, need: 'required', hint });
 }
 
-/** Without the consent `overwrite:etcd` the quorum rule stays on: etcd may come back while a person reads the plan. */
+/**
+ * Adds the step that wipes a node's etcd. Without the `overwrite:etcd` consent, the quorum check still applies, since etcd may recover while
+ * the user reads the plan.
+ */
 export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, after: readonly string[]): void {
   resetEtcd.add(draft, {
     node: node.name,

@@ -36,7 +36,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
   return {
     command: 'ichor restore',
     goal: `restore ${path}`,
-    // Only a new machine gets a config. Any other restore must not fail over a feature's secret or a patch.
+    // Load the configs only if a new machine needs one, so that a feature's secret or a patch cannot make any other restore fail.
     sends: 'configs-if-planned',
     withoutLease: 'runs',
     stoppedHint:
@@ -75,7 +75,7 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
       return {
         exit: 0,
         message: `etcd runs again, with the data of ${path}`,
-        hint: `Keep that file until the cluster is complete: \`ichor apply\` brings back what is still missing.${then}`,
+        hint: `Keep the snapshot file until the cluster is complete: \`ichor apply\` brings back what is still missing.${then}`,
         next: 'ichor apply',
       };
     },

@@ -64,7 +64,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     note: (_, { file, isResumed }) =>
       isResumed
         ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
-        : `${file} is rewritten for the same keys. If one of those has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and take it out of \`backup.recipients\`.`,
+        : `${file} is re-encrypted for the same age keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and take it out of \`backup.recipients\`.`,
     end: (run) => endingOf(run, secret === 'all'),
   };
 }
@@ -81,7 +81,7 @@ function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dr
       action: 'overwrite',
       subject: 'secrets',
       loss: `the machines are simulated, but ${file} is really rewritten`,
-      hint: 'It would no longer open a real cluster that uses it.',
+      hint: 'If a real cluster uses this bundle, you would lose access to that cluster.',
       need: 'required',
     });
   for (const { id } of dropped)
@@ -112,7 +112,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
     ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
     ...(ids.includes('secrets-key')
       ? [
-          'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes it when they are gone.',
+          'The old Secrets key stays for older backups; `ichor rotate secrets-key --drop-old` removes the key once those backups are gone.',
         ]
       : []),
     ...(isAll

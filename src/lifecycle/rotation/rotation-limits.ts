@@ -20,7 +20,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
       'refused',
       `${unlisted.name} belongs to the cluster and is not in the file: the rotation would lock it out`,
       {
-        hint: `Nothing was changed. Add it to the file, or take it out with \`ichor remove ${shellWord(unlisted.name)}\`.`,
+        hint: `Nothing was changed. Add the node to the cluster file, or remove it with \`ichor remove ${shellWord(unlisted.name)}\`.`,
       },
     );
   // A machine in maintenance has no secrets, and gets the new ones with its config.
@@ -37,12 +37,12 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
         'unreachable',
         `${spec.name} does not answer (${rotation.why}): the rotation would lock it out`,
         {
-          hint: `Nothing was changed. Bring it back, or take it out with \`ichor remove ${shellWord(spec.name)}\`.`,
+          hint: `Nothing was changed. Bring the node back, or remove it with \`ichor remove ${shellWord(spec.name)}\`.`,
         },
       );
     if (rotation.value.hasStaged)
-      throw new IchorError('refused', `${spec.name} runs another config than the one for its next boot`, {
-        hint: `Nothing was changed. \`ichor apply\` ends a change that was begun; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
+      throw new IchorError('refused', `${spec.name} runs a config that differs from the one for its next boot`, {
+        hint: `Nothing was changed. \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
   const unrest = whyNotUp(input.cluster, input.observation);
@@ -61,7 +61,7 @@ export function planStrayCas({ input, findings }: Draft, changes: readonly Secre
     const isDropped = changes.some(({ name }) => name === secret);
     if (!isDropped && isBeginning) throw bundleRefusal(finding);
     const hint =
-      'This rotation drops it. If somebody else has begun a rotation, stop here and finish it with their bundle.';
+      'This rotation removes the extra CA. If somebody else has begun a rotation, stop here and finish it with their bundle.';
     findings.push(isDropped ? { ...finding, hint } : finding);
   }
 }
@@ -89,7 +89,7 @@ export function obstacleOf(
   if (foreign !== '')
     return {
       message: `the ${title} of ${foreign} is not the one in ${rotation.file}`,
-      hint: 'If somebody has rotated it, get their version of the bundle. `ichor secrets import` reads the present secrets from a control plane.',
+      hint: 'If somebody has rotated this secret, get their version of the bundle. `ichor secrets import` reads the present secrets from a control plane.',
     };
   if (change.name === 'secrets-key' && !overlaps({ nodes }, change)) {
     const isOld = nodes.some((node) => !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.14.0', '1.14'));
@@ -97,7 +97,7 @@ export function obstacleOf(
       message: 'the control planes can hold only one Secrets key, and replacing it would make every Secret unreadable',
       hint: isOld
         ? 'Upgrade to Talos 1.14, then run `ichor rotate secrets-key`.'
-        : 'Their config still has the fields of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
+        : 'The control plane config is still in the format of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
     };
   }
   const planes = planesOf({ nodes });
@@ -133,7 +133,7 @@ export function obstacleOf(
   if (indirect !== '')
     return {
       message: `${indirect} can only be reached through a control plane, and nodes lose each other while the cluster secret changes`,
-      hint: 'Run it from a network that reaches every node directly.',
+      hint: 'Run the rotation from a network that reaches every node directly.',
     };
   return undefined;
 }

@@ -38,7 +38,7 @@ export interface RotationDraft {
   last: Texts;
 }
 
-const BECAUSE = 'you ask for the rotation';
+const BECAUSE = 'you requested the rotation';
 const PHASES = ['accept', 'swap', 'drop'] as const;
 type Phase = (typeof PHASES)[number];
 
@@ -53,7 +53,7 @@ const KUBERNETES_SECRETS = new Set([
 const WORKER_SECRETS = new Set(['talos-ca', 'trustd-token', 'bootstrap-token', 'kubernetes-ca', 'cluster-secret']);
 const KUBELET_SECRETS = new Set(['bootstrap-token', 'kubernetes-ca']);
 
-/** The Talos CA goes first: whoever has it can read every new secret from the nodes. */
+/** Plans the rotation steps. The Talos CA is rotated first, since anyone who holds it can read every new secret from the nodes. */
 export function planRotation(plan: RotationDraft, changes: readonly SecretChange[], isStored: boolean): void {
   planLeftovers(plan.draft);
   waitForAdded(plan, 0);
@@ -94,7 +94,7 @@ export function overlaps(plan: Pick<RotationDraft, 'nodes'>, { id }: SecretChang
   return planesOf(plan).every((node) => heldBy(node, id)?.hasOverlap !== false);
 }
 
-/** Before Talos 1.14 a node takes a new trustd token only with a reboot. */
+/** True if the node needs a reboot to apply a new trustd token, as it does before Talos 1.14. */
 export function rebootsForToken(node: Binding): boolean {
   return !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.13.0', '1.14');
 }
@@ -176,7 +176,8 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
 function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): void {
   const moves = group.map((change) => ({ change, stage: 'new' as const }));
   const hasBegun = planesOf(plan).some((node) => heldBy(node, 'trustd-token')?.stored === 'new');
-  // A worker that has rebooted with its staged token is silent until the control planes have it.
+  // When resuming, skip unreachable workers: a worker that rebooted with the new token cannot answer until the control planes have that token
+  // too.
   const staging = workersOf(plan).filter(({ seen }) => !hasBegun || seen.reached.kind === 'secure');
   const isWaiting = (node: Binding): boolean => node.seen.reached.kind !== 'secure';
   const hasAll = staging.every((node) => isWaiting(node) || heldBy(node, 'trustd-token')?.stored === 'new');
@@ -208,7 +209,10 @@ function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): v
   }
 }
 
-/** A run that was killed while the only control plane rebooted has left a cordon, which cannot be seen until the API is back. */
+/**
+ * Plans uncordons as a precaution. A run killed during the only control plane's reboot leaves a cordon that cannot be observed until the API
+ * is back.
+ */
 function planUncordons(plan: RotationDraft, nodes: readonly Binding[]): void {
   addOnEach(plan, nodes, ({ spec }, waitsFor) =>
     uncordon.add(plan.draft, {
@@ -287,7 +291,7 @@ function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item,
         because: BECAUSE,
         impact: restarts.length === 0 ? 'live' : 'restart',
         waitsFor,
-        waitingFor: `${node.spec.name} to take its new config`,
+        waitingFor: `${node.spec.name} to apply its new config`,
         estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
       });
     },

@@ -35,7 +35,7 @@ export interface Trials {
 /** From Talos 1.14 on, etcd serves HTTP on a port of its own. */
 const ETCD_HTTP_PORTS = [2383, 2379];
 
-/** The cluster secret has no entry: it encrypts what nodes tell each other, and no server takes it as a credential. */
+/** The cluster secret has no entry: it encrypts what nodes tell each other, and no server accepts it as a credential. */
 export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
   'talos-ca': { isOfWorkers: true, run: tryTalos },
   'trustd-token': { mayBeImpossible: true, run: tryTrustd },
@@ -121,7 +121,7 @@ function bearer(token: string): Client {
   return { certPem: '', keyPem: '', headers: { authorization: `Bearer ${token}` } };
 }
 
-/** Every authenticated user may list the API groups. */
+/** Tests a credential by listing the API groups, which every authenticated user may do. */
 function tryApi(host: string, context: StepContext, client: Client): Promise<Trial> {
   const { kubernetes, caPem } = rotationOf(context);
   const session = kubernetes.connect({ host, port: KUBERNETES_API_PORT }, { caPem, ...client });
@@ -129,7 +129,7 @@ function tryApi(host: string, context: StepContext, client: Client): Promise<Tri
   return trialOf(session, session.objects.apiVersions({ signal: context.signal }), isRefusal);
 }
 
-/** etcd ends the handshake with an alert, which a client may see as a closed connection. */
+/** Tests a credential against etcd. etcd rejects it with a TLS alert, which a client may see as a closed connection. */
 async function tryEtcd(
   host: string,
   secret: SecretValue,

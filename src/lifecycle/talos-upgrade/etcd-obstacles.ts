@@ -69,7 +69,7 @@ export function olderMemberFindings(draft: Draft): readonly Finding[] {
     return findingAboutNode(node, {
       ...byRule('etcd-too-old'),
       message: `${node.name} would get etcd ${minorOf(own)} with Talos ${node.talos}, which cannot join the newer etcd of the other control planes`,
-      hint: 'Give it the version of Talos that they run.',
+      hint: 'Give this node the Talos version that the other control planes run.',
     });
   });
 }

@@ -10,7 +10,10 @@ import { requestConsent, offerConsent, type Draft } from '../core/step/draft.ts'
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
 
-/** If the installer is not known to differ, the reboot needs a dedicated consent, which scripts for earlier releases cannot have given. */
+/**
+ * Plans a change of installer. If the running installer is unknown, the reboot needs its own consent, so that scripts written for earlier
+ * Ichor releases cannot trigger it.
+ */
 export function planInstaller(
   draft: Draft,
   spec: NodeSpec,
@@ -38,7 +41,7 @@ export function planInstaller(
       args: { installer, talos },
       because: 'you have confirmed that it runs this image',
       impact: 'live',
-      waitingFor: `the Node ${node} to have the record`,
+      waitingFor: `the Node ${node} to record its installer`,
       estimateMs: ESTIMATES_MS.apply,
     });
     return { kind: 'same' };

@@ -15,7 +15,7 @@ export function overlayFindings(node: NodeSpec, { facts }: NodeObservation, want
     findingAboutNode(node, {
       ...byRule('overlay-changes'),
       message: `${node.name} runs with the overlay ${running}, and its new image has ${next ?? 'none'}: the board may not boot after the upgrade`,
-      hint: `To keep it: hardware+: [${running}]`,
+      hint: `To keep the overlay, set hardware+: [${running}]`,
     }),
   ];
 }

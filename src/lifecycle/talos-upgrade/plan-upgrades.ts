@@ -85,8 +85,8 @@ function mayGoBackByItself(draft: Draft, { node, facts }: NodeObservation, { tal
 }
 
 /**
- * A machine in maintenance that has Talos on its disk, as after a reset, boots that version and is upgraded afterwards. This step only
- * announces that, so that it is approved and confirmed before the bring-up: the next round plans it from what the node then runs.
+ * Announces the upgrade of a machine that first boots the Talos already on its disk, as after a reset. The step exists so that the user
+ * approves the upgrade before the bring-up. The next round plans the real upgrade.
  */
 function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObservation, wanted: WantedImage): void {
   const installed = valueOf(observed.facts.systemDisk) == null ? undefined : valueOf(observed.facts.talos);
@@ -121,7 +121,7 @@ function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Fi
     about(node, {
       ...byRule('boot-server-follows'),
       message: `${node.name} boots from the network at every start: after the upgrade its boot server has to give it ${talos}`,
-      hint: '`ichor serve netboot` does so by itself; for another server run `ichor export netboot` right after the upgrade.',
+      hint: '`ichor serve netboot` serves the new version automatically; for another server run `ichor export netboot` right after the upgrade.',
     }),
   ];
 }
@@ -149,7 +149,7 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpg
     impact: 'upgrade',
     preconditions: [
       'it is running, and its Node is Ready',
-      'every control plane is a healthy voter of etcd, and a majority is left without it',
+      'every control plane is a healthy voter of etcd, and etcd keeps quorum without this node',
       'it can pull the installer in its present state',
     ],
     facts: factDigests(draft, observed, ['talos', 'schematic', 'extensions']),
@@ -276,7 +276,7 @@ function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: Wanted
     return [
       about(node, {
         ...byRule('image-unread'),
-        message: `${node.name}: Ichor cannot tell whether it runs the wanted image: ${unread.why}`,
+        message: `${node.name}: Ichor cannot tell whether it runs the desired image: ${unread.why}`,
       }),
     ];
   }

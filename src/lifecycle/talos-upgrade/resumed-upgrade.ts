@@ -1,4 +1,4 @@
-/** An upgrade that a killed run has begun: its node is drained, and may have the new image on its disk. */
+/** Handles an upgrade that a killed run began. The node is drained, and may have the new image on its disk. */
 import { shellWord } from '../../base/shell-word.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';

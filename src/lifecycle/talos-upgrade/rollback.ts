@@ -24,7 +24,8 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
   };
   if (!planes.includes(name) || !planes.every(runsNewer)) return [];
   const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
-  const hint = 'That does no harm if it ran 1.14 already, or `talosctl etcd downgrade enable 3.6` was run.';
+  const hint =
+    'The rollback is safe if the previous image is also Talos 1.14, or if `talosctl etcd downgrade enable 3.6` was run.';
   requestConsent(draft, {
     action: 'downgrade',
     subject: `${name}/etcd`,
@@ -36,7 +37,10 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
   return [{ ...byRule('etcd-no-way-back'), message, node: name }];
 }
 
-/** Talos does not load a config with a document that it does not know, and has no API then (controllers/config/acquire.go). */
+/**
+ * Checks for config documents that the previous Talos does not know. That version would reject the config and start no API
+ * (controllers/config/acquire.go).
+ */
 function newerDocuments(draft: Draft, name: string): readonly Finding[] {
   const facts = nodeIn(draft.input.observation, name)?.facts;
   const [talos, config] = [facts && valueOf(facts.talos), facts && valueOf(facts.configKinds)];

@@ -44,7 +44,10 @@ export async function isWritten(node: OpenNode, image: string): Promise<boolean>
   });
 }
 
-/** Resolves when the node's next boot starts the image. A failure is an exit code, not an error of the call. */
+/**
+ * Runs the installer, and resolves once the image is set for the next boot. Talos reports a failed install as an exit code, not as an RPC
+ * error.
+ */
 export async function runInstaller({ name, session, options }: OpenNode, image: string): Promise<void> {
   let output = '';
   let code: number | undefined;
@@ -74,7 +77,7 @@ export async function assertRollbackPossible(node: OpenNode): Promise<void> {
     'refused',
     `${node.name} may have nothing to go back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
     {
-      hint: `It runs as before; a rollback could boot a half-written image. Put a working image into the file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
+      hint: `The node runs as before; a rollback could boot a half-written image. Put a working image into the file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
     },
   );
 }

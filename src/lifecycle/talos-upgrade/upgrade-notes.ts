@@ -54,7 +54,7 @@ export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
     return {
       ...byRule('talos-without-notes'),
       message: `Talos ${talos} is newer than this Ichor, which has no notes for this release${isRead ? ', only untested ones from its beta' : ''}`,
-      hint: 'Read its release notes. Each node validates its own config before it takes it.',
+      hint: 'Read the Talos release notes. Each node validates its config before applying it.',
     };
   });
 }

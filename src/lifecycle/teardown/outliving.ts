@@ -19,12 +19,12 @@ export function outlivingFindings(
     lost.length > 0 && {
       ...byRule('volumes-lost'),
       message: `these volumes are stored by the cluster itself, and end with it: ${lost.map(({ claim, driver }) => `${claim} (${driver})`).join('; ')}`,
-      hint: 'Back them up first.',
+      hint: 'Back up these volumes first.',
     },
     kept.length > 0 && {
       ...byRule('volumes-outlive'),
       message: `these volumes outlive the cluster, and nothing will refer to them: ${kept.map(({ claim, driver, handle }) => `${claim} (${driver}: ${handle})`).join('; ')}`,
-      hint: 'Save `kubectl get pv -o yaml` to use them again, or delete their claims first to free the space.',
+      hint: 'Save `kubectl get pv -o yaml` to reuse these volumes later, or delete their claims first to free the space.',
     },
     keep !== undefined && {
       ...byRule('secrets-outlive'),

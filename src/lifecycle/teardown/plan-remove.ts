@@ -19,7 +19,7 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean, delet
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
   const prepared = planVmPreparation(draft, name, 'delete');
   const binding = draft.inventory.binding(name);
-  // A silent node that still runs could register its Node again.
+  // Stop the VM of an unreachable node first, since it may still be running and could register its Node again.
   const stopped =
     prepared === undefined || isTarget(binding) ? undefined : planVmStop(draft, name, { waitsFor: [prepared] });
   const first = draft.steps.length;
@@ -54,15 +54,15 @@ export function planLeaving(
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (hasOpenPort(seen) && registered?.ready === true)
     throw new IchorError('refused', `${name} still runs, and only its Talos API does not answer`, {
-      hint: 'Nothing was changed. Restart it, so that it can leave by itself, or switch it off for good. Then run this again.',
+      hint: 'Nothing was changed. Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.',
     });
   const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
-  const hint = 'Switch it on, unless it is gone for good.';
+  const hint = 'Switch the node on, unless it is gone for good.';
   if (isUnseen && !isStopped)
     requestConsent(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
   if (isThere && keepsDisk) addShutdown(draft, node, seen);
   else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true, ...wipe });
-  // A graceful reset has left etcd already.
+  // Remove the member only if there is no graceful reset, during which the node leaves etcd by itself.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
   // Do not advise wiping a machine that now serves as another node.
@@ -73,7 +73,7 @@ function notWiped(node: string): Finding {
   return {
     ...byRule('not-wiped'),
     message: `${node} does not answer: this run neither drains nor wipes it`,
-    hint: "Unless an earlier run has wiped it, its disk has the cluster's keys, and it comes back when it boots. Wipe the disk before that.",
+    hint: "Unless an earlier run has wiped this machine, its disk has the cluster's keys, and it rejoins the cluster when it boots. Wipe the disk before that.",
     node,
   };
 }
@@ -90,7 +90,7 @@ export function afterRemoval(cluster: Cluster, name: string): string | undefined
     ...(node.address.kind === 'reserved' ? ['DHCP reservations (`ichor export reservations`)'] : []),
     ...(names.length > 0 ? [`\`certSANs\` (${names.join(', ')})`] : []),
   ];
-  return left.length === 0 ? undefined : `Once it is out of the file, update ${left.join(', ')}.`;
+  return left.length === 0 ? undefined : `After you delete the node from the cluster file, update ${left.join(', ')}.`;
 }
 
 function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): void {
@@ -102,14 +102,14 @@ function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): vo
           ? 'Nothing was changed. Bring the other control planes back first.'
           : voters === 1
             ? 'Nothing was changed. Add another control plane first.'
-            : 'Nothing was changed. Without `--keep-disk` it leaves etcd by itself before it goes.',
+            : 'Nothing was changed. Without `--keep-disk` the node leaves etcd by itself before it is wiped.',
     });
   shutDown.add(draft, {
     node: node.name,
     args: { force: false },
-    because: `it leaves the cluster; its disk stays as it is, and booted again ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
+    because: `it leaves the cluster; its disk stays as it is, and if it booted again ${node.role === 'worker' ? 'it would join again' : 'it would register as a Node, but join etcd only once its etcd data is wiped'}`,
     impact: 'reboot',
-    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['stage']),
     waitingFor: `${node.name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,

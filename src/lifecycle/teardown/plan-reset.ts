@@ -45,7 +45,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     seen,
     what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
   );
-  // HA would start the wiped VM again.
+  // Check for Proxmox HA, which would restart the wiped VM after it powers off.
   const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
   if (underHa !== undefined) throw underHa;
   if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
@@ -77,10 +77,10 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
       confirm: mayEndEtcd ? [...target.confirm, `${name}/etcd`] : target.confirm,
     },
     because: endsEtcd
-      ? 'you ask for it; it has the only copy of etcd, so all that Kubernetes knows is lost'
+      ? 'you requested it; it has the only copy of etcd, so all Kubernetes data is lost'
       : resetReason(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
     impact: 'destroys',
-    preconditions: ['the other control planes are there', 'a majority of etcd is left without it'],
+    preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: rebootMs,
@@ -99,16 +99,16 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
   if (what.length === 0 ? !keepsEphemeral(present) : what.every((part) => isWiped(present, part))) return true;
   throw new IchorError(
     'refused',
-    `${name} is in maintenance and takes no reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
+    `${name} is in maintenance mode and cannot be reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
     {
-      hint: `Nothing was changed. Give it a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
+      hint: `Nothing was changed. Give the machine a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
     },
   );
 }
 
-const ONLY_COPY = 'the only copy of etcd, with all that Kubernetes knows';
+const ONLY_COPY = 'the only copy of etcd, with all Kubernetes data';
 const LAST_COPY =
-  'its etcd data, which may be the last copy of all that Kubernetes knows (etcd has no majority; `ichor backup` and `ichor restore` start it again)';
+  'its etcd data, which may be the last copy of all Kubernetes data (etcd has no quorum; `ichor backup` and `ichor restore` start it again)';
 
 /** True if the node has etcd data and no healthy voter is observed. */
 function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
@@ -151,7 +151,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const { input } = draft;
   const etcd = valueOf(seen.facts.etcd);
   if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
-    throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no majority`, {
+    throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no quorum`, {
       hint: `Nothing was changed. Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
     });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
@@ -159,7 +159,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
-      hint: `Nothing was changed. ${force}, which deletes all that Kubernetes knows. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
+      hint: `Nothing was changed. ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
@@ -193,9 +193,9 @@ function resetReason(
   const members = inventory.etcd.membersWith(seen.node);
   const node = isForGood || valueOf(seen.facts.kubernetesNode) == null ? '' : `; its Node stays in Kubernetes`;
   if (!graceful)
-    return `you ask for it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
+    return `you requested it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
   const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
   const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
   const drain = input.observation.kubernetes.kind === 'read' ? 'it is drained' : 'it stops its pods';
-  return `you ask for it; ${drain}${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
+  return `you requested it; ${drain}${leaves}${joins}${input.cluster.nodes.length > 1 ? node : ''}`;
 }

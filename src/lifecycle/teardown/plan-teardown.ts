@@ -52,7 +52,7 @@ export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): 
   if (hasSystemVolumesLeft(draft, seen)) return 'half-wiped';
   if (machine !== undefined || !keepsEphemeral(seen)) return 'empty';
   throw new IchorError('refused', `${node.name} waits in maintenance and still has its EPHEMERAL partition`, {
-    hint: `A machine in maintenance takes no reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
+    hint: `A machine in maintenance mode cannot be reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
   });
 }
 
@@ -80,13 +80,13 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
   });
   const obstacles = findings.filter(({ severity }) => severity === 'error');
   const subject = `way-back/${node.name}`;
-  const loss = `${node.name} may not come back without a person`;
+  const loss = `${node.name} may not come back without manual help`;
   if (
     obstacles.length > 0 &&
     !requestConsent(draft, { action: 'skip', subject, node: node.name, loss, need: 'override' })
   )
     throw new IchorError('refused', obstacles.map(({ message }) => message).join('; '), {
-      hint: `Nothing was changed. ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring it back yourself, add ${confirmText([`skip:${subject}`])}.`,
+      hint: `Nothing was changed. ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring the machine back yourself, add ${confirmText([`skip:${subject}`])}.`,
     });
   draft.findings.push(...findings.map((finding) => ({ ...finding, severity: 'warning' as const })));
 }
@@ -122,7 +122,7 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
     estimateMs: rebootMs(node),
   });
   const loss = `${name} would lose its config and data, unless it is wiped already`;
-  // The consent for a whole disk names that disk, which is not known yet.
+  // Do not ask yet for a whole-disk wipe on bare metal: that consent names the disk, which is still unknown.
   if (machine !== undefined || !wholeDisk)
     requestConsent(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
   if (reached.kind === 'unreachable')
@@ -135,7 +135,7 @@ export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): 
   if (binding.seen.reached.kind !== 'unreachable' || whyNoNetworkWipe(binding, node) !== undefined)
     return planSilent(draft, node, work, '');
   if (isForgotten(draft, node.name)) return planNetworkWipe(draft, node.name);
-  const otherwise = `If it is dead, start \`ichor serve netboot\` and add ${confirmText([`forget:${node.name}`])}: Ichor then wipes it from the network.`;
+  const otherwise = `If the machine is dead, start \`ichor serve netboot\` and add ${confirmText([`forget:${node.name}`])}: Ichor then wipes it from the network.`;
   return planSilent(draft, node, work, otherwise);
 }
 

@@ -26,7 +26,7 @@ export function reset(
       const hint =
         step?.args.endsEtcd === true
           ? '`ichor apply` starts a new, empty cluster. `ichor restore FILE` brings this one back from a backup.'
-          : 'It is still in the file: `ichor apply` gives it back what is missing.';
+          : 'The node is still in the cluster file: `ichor apply` sets it up again.';
       return { ...ending, hint };
     },
   };

@@ -88,7 +88,7 @@ function isSilent({ inventory }: Draft, { name }: NodeSpec): boolean {
 }
 
 function otherwiseText({ name, role }: NodeSpec, { isRebuilt }: Teardown): string {
-  const forget = `If it is gone for good, add ${confirmText([`forget:${name}`])}.`;
+  const forget = `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`;
   return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` leaves its data. ${forget}` : forget;
 }
 
@@ -124,7 +124,7 @@ function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teard
   const binding = draft.inventory.binding(name);
   if (!isTarget(binding) || !enablesKubeSpan(configOf(draft, name))) return planVmWipe(draft, node, machine, work);
   const what = partsToWipe(node, binding.seen, { ...work, wholeDisk: false });
-  // HA would start a VM again that switches itself off.
+  // Do not power off a VM under Proxmox HA, which would start it again.
   planReset(draft, {
     node: name,
     what,
@@ -140,7 +140,7 @@ function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly str
   for (const name of keep)
     if (inventory.binding(name).spec.role === 'controlplane')
       throw new IchorError('invalid-input', `${name} is a control plane, and only workers can be kept`, {
-        hint: `Its etcd would bring ${cluster.name} back as it is. \`ichor rebuild --node NODE\` rebuilds one machine.`,
+        hint: `The etcd data on a kept control plane would bring the old ${cluster.name} back. \`ichor rebuild --node NODE\` rebuilds one machine.`,
       });
 }
 
@@ -152,7 +152,9 @@ function refuseUnlisted(draft: Draft): void {
     throw new IchorError(
       'refused',
       `${input.cluster.name} also runs on ${running.join(', ')}, which ${input.cluster.file} does not describe`,
-      { hint: 'Nothing was changed. Write each into the file, or take it out with `ichor remove NODE`.' },
+      {
+        hint: 'Nothing was changed. Add each of these nodes to the cluster file, or remove it with `ichor remove NODE`.',
+      },
     );
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
     const loss = `${name} is a member of etcd that the file lacks, and is not wiped: it must never start with its old disk again`;
@@ -164,7 +166,7 @@ function notWiped(node: NodeSpec): Finding {
   return findingAboutNode(node, {
     ...byRule('not-wiped'),
     message: `${node.name} does not answer: this run does not wipe it`,
-    hint: "Unless an earlier run has wiped it, its disk has the cluster's keys and data.",
+    hint: "Unless an earlier run has wiped this machine, its disk has the cluster's keys and data.",
   });
 }
 

@@ -48,11 +48,11 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];
   if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
   const isSilent = seen.reached.kind === 'unreachable';
-  // A VM that runs may have pods to drain.
+  // Wait for a running VM to answer, since it may have pods to drain.
   const mayAnswer =
     machine === undefined ? state === 'unseen' && !(work.off && isSilent) : machine.isRunning && !isSettled(seen);
   if (mayAnswer && !(isSilent && isForgotten(draft, name)))
-    return planSilent(draft, node, work, `If it is gone for good, add ${confirmText([`forget:${name}`])}.`);
+    return planSilent(draft, node, work, `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`);
   if (machine !== undefined) {
     draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
     return;
@@ -63,13 +63,13 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));
 }
 
-/** Talos' own reset drains the node and takes it out of etcd, before its VM loses its power. */
+/** Resets the node through Talos before its VM is stopped, so that the node is drained and leaves etcd. */
 function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
   const [binding, machine] = [draft.inventory.binding(node.name), ownVm(draft, node)];
   if (machine === undefined) return;
   if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
     throw new IchorError('refused', `${node.name} still runs pods, and only its Talos API does not answer`, {
-      hint: 'Nothing was changed. Drain it with kubectl and stop its VM, then run this again.',
+      hint: 'Nothing was changed. Drain the node with kubectl and stop its VM, then run this again.',
     });
   planVmPreparation(draft, node.name, 'replace');
   if (isTarget(binding))
@@ -91,7 +91,7 @@ function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }
     'refused',
     `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
     {
-      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the others back first. '}To give the cluster up, run \`ichor ${verb}\` without --node.`,
+      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the other control planes back first. '}To give the cluster up, run \`ichor ${verb}\` without --node.`,
     },
   );
 }

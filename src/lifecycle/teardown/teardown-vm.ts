@@ -27,7 +27,7 @@ export function hasNewDisk({ proxmox }: NodeSpec, { facts }: NodeObservation): b
   return proxmox?.source === 'qcow2' && contents.every((label) => label === 'STATE');
 }
 
-/** A killed run has attached the new disk, and has not deleted the old one. */
+/** True if an interrupted run attached the new system disk but did not delete the old one. */
 export function isHalfReplaced({ disks }: FoundMachine): boolean {
   return disks.some(({ role }) => role === 'replaced');
 }
@@ -50,10 +50,10 @@ export function mayReplaceUnseen(draft: Draft, node: string, machine: FoundMachi
 }
 
 export function unseenDiskText(node: string, machine: FoundMachine): string {
-  return `To replace its disk without an answer, add ${confirmText([consentToken(unseenDiskConsent(node, machine))])}.`;
+  return `To replace the disk although the node does not answer, add ${confirmText([consentToken(unseenDiskConsent(node, machine))])}.`;
 }
 
-/** The steps end with the VM in maintenance, or deleted. */
+/** Plans the steps that leave the VM in maintenance mode or delete it. */
 export function planVmWipe(
   draft: Draft,
   node: NodeSpec,

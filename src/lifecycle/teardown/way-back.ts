@@ -69,7 +69,7 @@ function fetchesConfig({ seen }: Wiping): Obstacle {
   if (argument === undefined) return undefined;
   return {
     why: `boots with \`${argument.split('=')[0]}\`: after a wipe it fetches a config by itself, and does not wait in maintenance`,
-    hint: 'Take the argument out of its image or boot script, and reboot it.',
+    hint: 'Remove the kernel argument from the image or boot script, and reboot the node.',
   };
 }
 
@@ -77,11 +77,11 @@ function nothingToBoot({ node, wholeDisk }: Wiping): Obstacle {
   if (!wholeDisk || isContainer(node) || otherMedia(node).length > 0) return undefined;
   return {
     why: 'has nothing to boot once its system disk is wiped: the file names no other boot medium',
-    hint: 'Put a USB drive or the network behind the disk in its boot order, and write `boot: { primary: usb }` or `pxe`.',
+    hint: 'Put a USB drive or the network after the disk in the boot order, and set `boot: { primary: usb }` or `pxe`.',
   };
 }
 
-/** A reset leaves the newer Talos on the disk, and the upgrade that follows never downgrades. */
+/** Detects an installed Talos that is newer than the cluster file's. A reset leaves it on the disk, and the following upgrade never downgrades. */
 function newerTalos({ node, seen, wholeDisk, isRebuilt }: Wiping): Obstacle {
   const runs = valueOf(seen.facts.talos);
   if (!isRebuilt || wholeDisk || isContainer(node) || runs === undefined || compareVersions(runs, node.talos) <= 0)
@@ -97,7 +97,7 @@ function unseenMedium({ node, wholeDisk }: Wiping): Obstacle {
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
   return {
     why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
-    hint: 'Check that the drive is in, or that the boot server runs.',
+    hint: 'Check that the USB drive is plugged in, or that the boot server is running.',
   };
 }
 

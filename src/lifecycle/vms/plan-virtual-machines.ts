@@ -39,7 +39,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
       fact.kind === 'read'
         ? `no machine of that Proxmox cluster has the number ${proxmox.vmid}`
         : `Ichor cannot tell whether the machine ${proxmox.vmid} exists: ${fact.why}`,
-    preconditions: ['no machine or container has its number', 'its storages take disks and ISO images'],
+    preconditions: ['no VM or container has this VM ID', 'the storages accept disks and ISO images'],
     estimateMs: ESTIMATES_MS.createVm,
   });
 }

@@ -49,7 +49,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
 function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
   const { node, machine } = subject;
   const vm = `VM ${machine.vmid} on ${machine.host}`;
-  const loss = `Ichor takes over ${vm} for ${node.name}: it will change it to match the file, and delete it on request`;
+  const loss = `Ichor takes over ${vm} for ${node.name}: Ichor will change the VM to match the cluster file, and delete it on request`;
   if (offerConsent(draft, 'adopt', node.name, loss)) {
     const because = 'it has the UUID or MAC address of the node, and you consent';
     const waitingFor = `${vm} to get Ichor's mark`;
@@ -70,7 +70,7 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
     machine.differences,
     `Ichor changes only VMs that it has created or adopted: ${confirm}`,
   );
-  const hint = `To let Ichor manage it, remove it from Terraform's state and apply with ${confirm}.`;
+  const hint = `To let Ichor manage the VM, remove it from Terraform's state and apply with ${confirm}.`;
   return [
     findingAboutNode(node, {
       ...byRule('vm-not-adopted'),
@@ -190,7 +190,7 @@ function sketchOf(
       changes: differences.map(({ key, from, to }) => `${key}: ${from} -> ${to}`),
     },
     because: `VM ${machine.vmid} differs from the file`,
-    preconditions: ['the mark and UUID of the VM are those of the plan'],
+    preconditions: ['the mark and UUID of the VM still match the plan'],
     waitsFor: vmSteps(steps).flatMap((step) => (step.node === node.name ? step.id : [])),
     waitingFor: `VM ${machine.vmid} to have its new settings`,
   };

@@ -85,7 +85,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
   const system = machine.disks.find(({ role }) => role === 'system');
   if (system === undefined)
     throw new IchorError('refused', `VM ${machine.vmid} of ${node} boots from no disk that it owns`, {
-      hint: 'Nothing was changed. Check its boot order in Proxmox.',
+      hint: 'Nothing was changed. Check the boot order of the VM in Proxmox.',
     });
   refuseUnclearInstall(draft, node, machine, system);
   replaceSystemDisk.add(draft, {
@@ -118,7 +118,7 @@ function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: F
   if (!isAny && (install?.device !== SYSTEM_DISK_LINK || system.key === 'scsi0')) return;
   throw new IchorError(
     'refused',
-    `\`install.disk\` of ${node} does not tell the system disk of VM ${vmid} from its other disks`,
+    `\`install.disk\` of ${node} does not distinguish the system disk of VM ${vmid} from its other disks`,
     {
       hint: `Nothing was changed. ${system.key === 'scsi0' ? 'List the other disks under `proxmox.disks`' : 'Select the system disk in `install.disk`, by its size for example'}.`,
     },
@@ -143,7 +143,7 @@ function vmOf({ inventory }: Draft, node: string, loses?: 'vm' | 'disk'): FoundM
 
 function sketchOf(
   node: string,
-  { because = 'you ask for it', waitsFor = [] }: VmWork,
+  { because = 'you requested it', waitsFor = [] }: VmWork,
   waitingFor: string,
 ): Required<Pick<VmWork, 'because' | 'waitsFor'>> & {
   node: string;
@@ -151,7 +151,7 @@ function sketchOf(
   preconditions: string[];
   estimateMs: number;
 } {
-  const preconditions = ['the mark, UUID and disks of the VM are those of the plan'];
+  const preconditions = ['the mark, UUID and disks of the VM still match the plan'];
   return { node, because, waitsFor, waitingFor, preconditions, estimateMs: ESTIMATES_MS.startVm };
 }
 

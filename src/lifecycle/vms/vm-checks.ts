@@ -14,8 +14,8 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
     return [
       findingAboutNode(node, {
         ...byRule('foreign-vm'),
-        message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not make it`,
-        hint: 'It is not touched. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
+        message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not create it`,
+        hint: 'The VM is not changed. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
       }),
     ];
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
@@ -23,7 +23,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
     findingAboutNode(node, {
       ...byRule('vm-snapshot'),
       message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
-      hint: 'Remove the snapshot in Proxmox. A backup of etcd is `talosctl etcd snapshot`.',
+      hint: 'Remove the snapshot in Proxmox. To back up etcd, use `talosctl etcd snapshot`.',
     }),
   ];
 }

@@ -9,7 +9,7 @@ import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts'
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
 const GIB = 2 ** 30;
-/** Proxmox VE's own requirement. ZFS and Ceph need more. */
+/** The default memory reserve for the host, which is Proxmox VE's own requirement. ZFS and Ceph need more. */
 const DEFAULT_RESERVE = 2 * GIB;
 
 /** The memory demand of a VM that will be created or resized. */

@@ -1,6 +1,6 @@
 /**
- * Talos opens a volume with one of the keys of its config, and only then writes the others into the LUKS header (siderolabs/talos
- * internal/pkg/encryption Handler.Open). With new keys alone the volume stays locked from the next boot on.
+ * Detects key changes that would lock a volume. Talos first opens the volume with a key from the config, and only then adds the other keys to
+ * the LUKS header (siderolabs/talos internal/pkg/encryption Handler.Open). If all keys are new, the volume stays locked after the next boot.
  */
 import { fieldsOf, listField } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -100,13 +100,13 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
       return error(
         'encryption-removed',
         `the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
-        `Write its \`encryption\` into the file. Only a new install removes the encryption: \`ichor reset ${name} system-disk\`.`,
+        `Add the volume's \`encryption\` to the cluster file. Only a new install removes the encryption: \`ichor reset ${name} system-disk\`.`,
       );
     case 'all-replaced':
       return error(
         'encryption-keys-replaced',
         `${document} keeps none of its keys: nothing would open the volume after the next boot`,
-        `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then take the old one out.`,
+        `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then remove the old key.`,
       );
     case 'not-booted':
       return error(
@@ -134,8 +134,8 @@ export function nodeIdFindings(
   const { encrypted } = effectiveHost(documentsOf(configValues(config) ?? []));
   const names = encrypted.filter(({ keys }) => keys.includes('nodeID')).map(({ name }) => name);
   if (names.length === 0) return [];
-  const message = `${node.name}: Talos makes no \`nodeID\` key for ${names.join(', ')} from this machine's UUID: it is too easy to guess`;
-  const hint = 'Take another kind of key, or give the machine a UUID in its firmware.';
+  const message = `${node.name}: Talos refuses to derive a \`nodeID\` key for ${names.join(', ')} from this machine's UUID: it is too easy to guess`;
+  const hint = 'Use another kind of key, or give the machine a UUID in its firmware.';
   return [findingAboutNode(node, { severity: 'error', rule: 'disk-key', message, hint })];
 }
 

@@ -79,7 +79,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ...keys.map(({ document }) => document),
     // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
     ...unencrypted.map((id) => `VolumeConfig/${id}`),
-    // A whole-disk volume has no label, so Talos would format the disk that the new selector takes.
+    // Withhold a changed selector for a whole-disk volume. Such a volume has no label, so Talos would format the newly matched disk.
     ...needs.flatMap(({ volume, isOnOtherDisk }) => (isOnOtherDisk && volume.type === 'disk' ? volume.document : [])),
   ];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
@@ -89,7 +89,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   for (const need of needs) {
     const { volume, present } = need;
     if (remade.includes(need) || homeless.some((one) => one.need === need) || isReadyAsDeclared(need)) continue;
-    // A changed document may bring the key of a locked volume, so the plan then waits for it.
+    // Report a locked volume only if its document is not being sent, since the new document may supply the key.
     if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
       locked.push(lockedFinding(node, present));
     else planReady(work, need);
@@ -100,7 +100,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
       findingAboutNode(node, {
         ...byRule('volume-without-room'),
         message: `${node.name}: ${need.volume.id} cannot be made: ${why}`,
-        hint: 'Make it smaller, or use another disk.',
+        hint: 'Make the volume smaller, or use another disk.',
       }),
     ),
     ...keys.map((risk) => keyFinding(node, risk)),
@@ -144,7 +144,7 @@ export function planDocuments({ draft, node, observed }: VolumeWork, documents: 
     args: { volumes: documents, ...(removed.length > 0 && { removed }), ...defaultsKeptOff(draft.input, observed) },
     because: `the running config differs in ${documents.join(', ')}`,
     impact: 'live',
-    preconditions: ['its own dry run accepts the config'],
+    preconditions: ['the node accepts the config in a dry run'],
     facts: factDigests(draft, observed, ['config', 'volumes']),
     waitingFor: `the config of ${node.name} to declare ${documents.join(', ')}`,
     estimateMs: ESTIMATES_MS.apply,
@@ -162,7 +162,8 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
     waitsFor: planned(draft, [
       `wait-configured/${node.name}`,
       `apply-volumes/${node.name}`,
-      // Some volumes come only with the new image. An encrypted one takes long to create, and `volumesAroundReboots` orders it.
+      // Wait for the upgrade, since some volumes need the new image. Encrypted volumes are slow to create, so `volumesAroundReboots` orders
+      // them instead.
       ...(volume.isEncrypted ? [] : [`upgrade/${node.name}`]),
       ...draft.steps
         .filter(({ kind, node: owner }) => kind === 'remake-volume' && owner === node.name)
@@ -190,8 +191,8 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
   return [
     findingAboutNode(node, {
       ...byRule('volume-on-other-disk'),
-      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not take that disk' : `takes ${disk}`}, and is not in effect until the volume is recreated`,
-      hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases it and creates it there. To keep it, use the selector that \`ichor discover\` shows for its disk.`,
+      message: `${node.name}: ${volume.id} stays on ${present?.disk}. Its selector ${disk === undefined ? 'does not match that disk' : `matches ${disk}`}, and is not in effect until the volume is recreated`,
+      hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases the volume and recreates it on the selected disk. To keep the volume, use the selector that \`ichor discover\` shows for its disk.`,
     }),
   ];
 }

@@ -54,7 +54,7 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
 export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean): Plan {
   const draft = draftOf(input);
   const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
-  // A wipe is also the way to move a volume to the disk that its selector takes.
+  // Recreate even an empty volume if it is on the wrong disk, which moves it to the disk that its selector matches.
   if (!isEmpty || need?.isOnOtherDisk === true)
     addSteps({ draft, node: target.node, observed: target.observed }, target);
   return planOf(draft);
@@ -99,7 +99,7 @@ function ephemeralOf(present: ObservedVolume | undefined): DeclaredVolume {
   };
 }
 
-/** Only the partition of the volume is left. Its former settings do not matter, because the partition is removed. */
+/** A placeholder declaration for a volume that is no longer declared. Its former settings do not matter, because its partition is removed. */
 function leftVolume(id: string): DeclaredVolume {
   const [kind, own] = id.startsWith('r-') ? KINDS.r : id.startsWith('s-') ? KINDS.s : KINDS.u;
   return { id, document: `${kind}/${id.slice(2)}`, kind: own, type: 'partition', grow: false, isEncrypted: false };

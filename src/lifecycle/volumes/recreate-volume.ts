@@ -51,7 +51,7 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }:
       ...volumeArguments(need),
       ...defaultsKeptOff(draft.input, observed),
       destroys: [volumeText(present)],
-      // The exact name of the volume: the name of the node would confirm the loss of everything on it.
+      // Require consent for this exact volume. The node's name alone would confirm the loss of everything on the node.
       confirm: `${node.name}/${volume.id}`,
       // Offer no manual procedure if there is no room, since it would also lose the data for nothing.
       procedure: noRoom === undefined ? change.procedure.map((line) => filledIn(line, observed, present)) : [],
@@ -65,7 +65,7 @@ export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }:
     impact: 'destroys',
     preconditions: [
       ...(isNode && node.role === 'controlplane'
-        ? ['every control plane is a healthy voter of etcd, and a majority is left without it']
+        ? ['every control plane is a healthy voter of etcd, and etcd keeps quorum without this node']
         : []),
       ...(isNode ? ['its Node is Ready'] : [`no pod uses ${volume.id}`]),
     ],
@@ -92,7 +92,7 @@ function whyByHand(
     return `a reset by Talos ${talos} keeps the partition, and nothing would show that it is new`;
   if (!resetDropsPartitions(talos))
     return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
-  if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, and etcd on it has nowhere to go';
+  if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, so no other node has a copy of etcd';
   const { cluster, observation } = work.draft.input;
   return whyNotUp(cluster, observation);
 }

@@ -39,7 +39,7 @@ export function volumeRemarks(cluster: Cluster, installing: InstallingNode): rea
   ];
 }
 
-/** `install.disk` of a running node selects another disk than the one that it runs from: the next install would go to the wrong disk. */
+/** Reports a running node whose `install.disk` does not select its system disk, since the next install would go to the wrong disk. */
 export function installDiskMoved({ node, observed, config }: InstallingNode): readonly Remark[] {
   const disks = valueOf(observed.facts.disks);
   const system = valueOf(observed.facts.systemDisk);
@@ -49,7 +49,7 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
   return [
     {
       ...byRule('install-disk-is-another'),
-      message: `${node.name}: \`install.disk\` takes ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
+      message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
       hint: 'Correct `install.disk`: with such a selector a new install would write over the wrong disk.',
     },
   ];
@@ -80,8 +80,8 @@ function installedAlready(
     {
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
-      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is installed on ${system.devPath} already${isElsewhere ? `, and \`install.disk\` takes ${target.devPath}` : ''}: it does not install again, it boots what is there with the new config`,
-      hint: `To reinstall it instead, take the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
+      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is installed on ${system.devPath} already${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: it does not install again, it boots what is there with the new config`,
+      hint: `To reinstall the machine instead, choose the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
     },
   ];
 }
@@ -131,7 +131,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
         {
           ...byRule('volume-disk-missing'),
           message: `${what} has no disk: ${resolved.why}`,
-          hint: 'Correct its `disk`. `ichor discover` shows a selector for each disk.',
+          hint: 'Correct the `disk` setting of the volume. `ichor discover` shows a selector for each disk.',
         },
       ];
     case 'many':
@@ -156,7 +156,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
       return [
         {
           ...byRule('volume-disk-foreign'),
-          message: `${what} is to be made on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
+          message: `${what} would be created on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
           hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
         },
       ];

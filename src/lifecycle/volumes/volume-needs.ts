@@ -106,7 +106,7 @@ export function whyNotAsDeclared(
 }
 
 function changeOf(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
-  // A volume without a partition can still be made as declared.
+  // A volume that has no partition yet can still be created as declared.
   if (present.sizeBytes === undefined || present.disk === undefined) return undefined;
   return planVolumeChanges([presentOf(present)], [wanted], node)[0];
 }

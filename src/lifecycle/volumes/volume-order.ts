@@ -5,7 +5,7 @@ import type { Step } from '../core/step/step.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { ancestorsOf } from '../core/plan/disruption-order.ts';
 
-/** A new volume goes before the reboot. A volume that is stuck goes after it, since the reboot may be what it needs. */
+/** Orders volume steps around a node's reboot: new volumes before it, and stuck volumes after it, since the reboot may fix them. */
 export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
   const reboots = steps.filter(({ impact }) => impact === 'reboot' || impact === 'upgrade');
   let ordered: readonly Step[] = steps;

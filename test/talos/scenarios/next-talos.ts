@@ -53,7 +53,7 @@ async function refuseUnknownKey(lab: Lab): Promise<void> {
 
   const { text } = await lab.ichor('apply --yes --confirm send:SysctlConfig,interrupt:cp-1', 3);
 
-  expect(text).toMatch(/refuses the change of its config[^]*invented/);
+  expect(text).toMatch(/refuses the config change[^]*invented/);
   expect(text).not.toContain('unshown-value');
   for (const node of lab.nodes) expect(await configOf(lab, node)).not.toContain('invented');
   lab.write(sound);

@@ -106,7 +106,8 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const unready =
     installed?.unready[0] ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
-  if (agent === undefined && RECOGNISED_CNIS.has(step.args.product)) return pending(`the agent of ${title} to be made`);
+  if (agent === undefined && RECOGNISED_CNIS.has(step.args.product))
+    return pending(`the agent of ${title} to be created`);
   if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
   const { length } = kubernetes.value.nodes;
   // Without a node every DaemonSet is ready.
@@ -174,7 +175,9 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   };
   const outcome = await addons.install(recipe, order, call).catch((reason: unknown) => {
     if (!(reason instanceof IchorError) || reason.code !== 'failed' || reason.hint !== undefined) throw reason;
-    const hint = ['Correct the cause, and the next `ichor apply` finishes it.', args.wayBack].filter(Boolean).join(' ');
+    const hint = ['Fix the cause, then run `ichor apply` again to finish applying the add-on.', args.wayBack]
+      .filter(Boolean)
+      .join(' ');
     throw new IchorError('failed', reason.message, { hint, cause: reason });
   });
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };

@@ -103,7 +103,7 @@ function keptNetwork({ title }: AddonObservation): Finding {
     severity: 'notice',
     rule: 'leftover-addon',
     message: `the cluster has the network of ${title}, which Ichor installed and the file does not name any more; it is kept, because pods would have no network without it`,
-    hint: 'Name it in `network.cni` again, or let your GitOps repository take it over.',
+    hint: 'Set this CNI in `network.cni` again, or let your GitOps repository take it over.',
   };
 }
 
@@ -115,6 +115,6 @@ function leftover({ name, title, size, handedOver }: AddonObservation, holdsNode
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',
     message: `the cluster has ${title}, which Ichor installed and the file does not name any more (${size - handedOver.length} objects${others})${holdsNodes ? '; until that is decided, no node is upgraded and no config changed: the add-on may depend on the current images and configs' : ''}`,
-    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, name it in the file again${holdsNodes ? ', without `install` if others are to look after it' : ''}.${order}`,
+    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, name it in the file again${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
   };
 }

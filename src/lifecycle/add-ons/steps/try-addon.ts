@@ -70,12 +70,12 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kind === 'failed')
     throw new IchorError('failed', `${step.args.title} runs, but does not do its work: ${outcome.why}`, {
-      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` says more. The next run tries it again.`,
+      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` says more. The next run repeats the test.`,
     });
   const inventory = await readInventory(session.objects, step.args.addon, { signal });
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
   await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
-  report(`${proof.what}; the pods that tried it are removed`);
+  report(`${proof.what}; the test pods were removed`);
   return { kind: 'accepted' };
 }
 

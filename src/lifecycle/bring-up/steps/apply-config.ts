@@ -91,7 +91,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
         kind: 'failed',
         code: 'failed',
         message: `${name} took its config ${accepted} times, and fell back into maintenance each time: it cannot be installed`,
-        hint: 'Most often its installer image cannot be pulled, or its disk cannot be written. Its console says why.',
+        hint: 'Usually the installer image cannot be pulled, or the disk cannot be written. Check the console of the machine.',
       };
     }
     case 'foreign':
@@ -102,7 +102,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
         ? pending(
             `${name} to come back with its config (${node?.reached.why ?? 'not observed yet'})`,
             node?.reached.hint ??
-              'Its address may have changed with the config: `ichor discover` lists what answers on the network.',
+              'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
           )
         : awaitReturn(name, node, monotonicTime(observation), step.impact !== 'live');
   }
@@ -158,15 +158,15 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
   );
 }
 
-/** The plan could not see the links of a machine that was off, or of a VM that this run has created. */
+/** Checks the node's links before the config is sent. The planner could not check a machine that was off, or a VM that this run created. */
 async function assertLinks(context: StepContext, { name, session, options }: OpenNode): Promise<void> {
   const remarks = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
   const barring = remarks.find(({ severity }) => severity === 'error');
   if (barring !== undefined)
-    throw new IchorError('refused', barring.message, { hint: `Nothing was sent to it. ${barring.hint}` });
+    throw new IchorError('refused', barring.message, { hint: `Nothing was sent to the machine. ${barring.hint}` });
 }
 
-/** A machine may have been swapped since it was found. */
+/** Verifies the machine's identity again, since it may have been swapped after it was found. */
 async function assertIdentity(
   context: StepContext,
   { name, session, reached, options }: OpenNode,
@@ -175,7 +175,7 @@ async function assertIdentity(
   const verdict = compareIdentity(specOf(context, name), identity);
   if (verdict.kind !== 'other') return identity;
   throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${name}: ${verdict.why}`, {
-    hint: 'Nothing was sent to it.',
+    hint: 'Nothing was sent to the machine.',
   });
 }
 

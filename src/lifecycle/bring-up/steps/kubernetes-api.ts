@@ -22,6 +22,6 @@ function judge(_step: ClusterStep, observation: Observation): Judgement {
   const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server listens yet' : kubernetes.why;
   return pending(
     `the Kubernetes API (${why})`,
-    'Its static pods start once etcd has a leader and their images are pulled.',
+    'The control plane pods start once etcd has a leader and their images are pulled.',
   );
 }

@@ -47,7 +47,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
     return pending(
       `Talos on ${step.node}: ${unmetText(stage)}`,
-      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change of the file has caused it, correct the file and run this again. If its image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
+      `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change to the cluster file broke the kubelet, correct the file and run this again. If the Talos image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
     );
   if (kubernetes.value.ready) {
     return stage.ready

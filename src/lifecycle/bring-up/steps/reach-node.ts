@@ -44,7 +44,10 @@ function judge(step: NodeStep, observation: Observation): Judgement {
   }
 }
 
-/** A worker answers only once a control plane works, so the first plan may not have seen what keeps it from booting. */
+/**
+ * True if the node is still booting and has pending config changes that may fix it. The first plan can miss this, since a worker answers only
+ * once a control plane works.
+ */
 function needsRepair({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
   const isSent = (difference: ConfigDifference): boolean =>

@@ -34,7 +34,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance') return { kind: 'replan', why: 'it came up without its config' };
   if (node?.reached.kind !== 'secure')
-    return pending(`${step.node} to answer again`, 'Its console shows the progress.');
+    return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
   if (earlierCluster(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);

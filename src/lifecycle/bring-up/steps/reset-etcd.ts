@@ -44,7 +44,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
 function judge(step: ResetEtcdStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure')
-    return pending(`${step.node} to answer again`, 'Its console shows the progress.');
+    return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
   const etcd = node.facts.etcd;
   if (etcd.kind === 'unread') return pending(`${step.node} to show that its etcd is empty (${etcd.why})`);
   if (etcd.value.kind === 'none') return done(`${step.node} has no etcd data`);

@@ -90,7 +90,7 @@ function hintOf(failure: string): string {
     return 'Correct `install.disk`: `ichor discover --output json` lists the disks of a node in maintenance. Then run the same command again.';
   if (/pull|resolve|not found|manifest|denied|unauthorized/i.test(failure))
     return 'The node itself must reach the registry of its installer image, and the image must exist there: `ichor image urls` names it. Then run the same command again.';
-  return 'Its console says more. Running the same command again sends the config again.';
+  return 'Check the console of the machine for details. Running the same command again sends the config again.';
 }
 
 function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgement {
@@ -113,7 +113,7 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
       kind: 'failed',
       code: 'failed',
       message: `${step.node} is installed on ${disk.value.devPath}, not on ${wanted} as \`install.disk\` selects`,
-      hint: 'It had an installation already. Reset it, or change the selector to the disk that it is on.',
+      hint: 'Talos was already installed on this machine. Reset the machine, or set `install.disk` to the disk that Talos is on.',
     };
   }
   return done(`${stage} from ${disk.value.devPath}`);

@@ -183,7 +183,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: PendingC
     },
     because: 'its running config differs from the file',
     impact: restarts.length === 0 ? 'live' : 'restart',
-    preconditions: ['its own dry run takes the config', 'no other config is stored there for its next boot'],
+    preconditions: ['the node accepts the config in a dry run', 'the node has no other staged config'],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
@@ -228,7 +228,7 @@ export function repeatsImage({ input }: Draft, observed: NodeObservation, { path
   return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
 }
 
-/** Static pods run on control planes only. */
+/** The services that the changes restart. Static pods count only on control planes. */
 function restartedBy(
   differences: readonly ConfigDifference[],
   { role }: NodeSpec,
@@ -274,7 +274,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   if (sysctl !== undefined)
     return faulty(
       `${sysctl.part} on ${name} (${sysctl.why})`,
-      'The config is stored, and the kernel does not have the value: its name or value may be wrong.',
+      'The config is stored, but the kernel has not applied the sysctl: its name or value may be wrong.',
     );
   const judgement = judgeRestarts(node, { parts: restarts, before, evidence: evidenceOf(step, node) });
   // After a repair, the bring-up steps do the remaining waits.

@@ -160,7 +160,7 @@ function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded 
       },
       because: because(needs, leftovers),
       impact: 'live',
-      preconditions: ['its own dry run accepts the config'],
+      preconditions: ['the node accepts the config in a dry run'],
       facts: factDigests(draft, observed, ['config', 'extensions']),
       waitsFor: planned(draft, [`upgrade/${node.name}`]),
       waitingFor: `the config of ${node.name} to match its image`,

@@ -118,7 +118,7 @@ function planNode(draft: Draft, { node, observed, differences, mends }: PendingR
     },
     because: 'its running config differs from the file, and only a reboot applies it',
     impact: 'reboot',
-    preconditions: ['every control plane is a healthy voter of etcd', 'its own dry run takes the config'],
+    preconditions: ['every control plane is a healthy voter of etcd', 'the node accepts the config in a dry run'],
     facts: factDigests(draft, observed, ['config']),
     waitingFor: `${node.name} to come back with its new config`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
@@ -138,7 +138,8 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
-  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows the progress.');
+  if (node?.reached.kind !== 'secure')
+    return pending(`${name} to answer again`, 'The console of the machine shows the progress.');
   const stage = valueOf(node.facts.stage);
   if (isRepair(step) ? !takesChanges(node) : stage?.stage !== 'running')
     return pending(`${name} to finish ${stage?.stage ?? 'booting'}`);
@@ -152,7 +153,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
           kind: 'failed',
           code: 'failed',
           message: `${name} rebooted and still runs its previous config`,
-          hint: 'Somebody may have sent it another config meanwhile. `ichor plan` shows what differs.',
+          hint: 'Somebody may have sent the node another config meanwhile. `ichor plan` shows what differs.',
         }
       : due(`${name} to reboot with its new config`);
   const missing =

@@ -36,7 +36,7 @@ export const restoreManifests = defineStep<RestoreStep>({
 const LEFTOVER_PROXY: Finding = {
   ...byRule('manifest-stays'),
   message: 'kube-proxy is switched off in the config, which is not in effect until its DaemonSet is deleted',
-  hint: 'When something else does its work: `ichor kubectl -- -n kube-system delete daemonset/kube-proxy`.',
+  hint: 'Once another component routes Service traffic, run `ichor kubectl -- -n kube-system delete daemonset/kube-proxy`.',
 };
 
 export function planManifestRestore(draft: Draft): readonly Finding[] {
@@ -66,7 +66,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
           {
             ...byRule('manifest-deleted'),
             message: `${object} of Talos' manifests is missing, and is not restored: ${why}`,
-            hint: 'If it was deleted on purpose, switch it off in the file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
+            hint: 'If the object was deleted on purpose, disable its component in the cluster file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
           },
         ],
   );

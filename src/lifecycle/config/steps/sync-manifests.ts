@@ -51,12 +51,12 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   if (late !== undefined && away.length > 0)
     return pending(
       `${late.object} (${late.unready}; not Ready: ${away.join(', ')})`,
-      'Its update waits for the pod on a node that is away. Bring the node back or remove it, and run this again.',
+      'The rollout is waiting for a pod on a node that is not Ready. Bring the node back or remove it, and run this again.',
     );
   if (late !== undefined)
     return pending(
       `${late.object} (${late.unready})`,
-      'Its new pods do not come up: `kubectl -n kube-system get pods` shows them.',
+      'The updated pods are not becoming ready: `kubectl -n kube-system get pods` shows them.',
     );
   const versions = own.flatMap(({ object, image = '' }) => {
     const version = imageVersion(image);

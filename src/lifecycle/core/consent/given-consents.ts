@@ -71,7 +71,7 @@ export class GivenConsents {
         return new IchorError(
           'refused',
           `\`--confirm ${typed}\` would allow ${words.length} different things: ${meant.map(({ loss }) => loss).join('; ')}`,
-          { hint: `Nothing was changed. Name those that you want: ${confirmText(words)}.` },
+          { hint: `Nothing was changed. List the consents that you want to give: ${confirmText(words)}.` },
         );
     }
     return undefined;
@@ -86,7 +86,7 @@ export class GivenConsents {
         ...byRule('confirm-unknown'),
         message: `\`--confirm ${typed}\` names nothing in this cluster, and allows nothing`,
         hint: hasAction(typed)
-          ? 'Check the name behind the colon.'
+          ? 'Check the name after the colon.'
           : `Write it as ACTION:SUBJECT. The actions are ${CONSENT_ACTIONS.join(', ')}.`,
       }));
   }
@@ -120,7 +120,7 @@ function namesSomething(word: string, { cluster, machines, addons, gates, factor
     case 'remove':
     case 'overwrite':
       return head === 'addon' && addons.includes(name);
-    // The drain preview knows the cluster's budgets and warns about unknown ones.
+    // Accept any well-formed budget name here. The drain preview knows the cluster's budgets and warns about unknown ones.
     case 'suspend':
       return head === 'budget' && more.length === 1;
     case 'skip':

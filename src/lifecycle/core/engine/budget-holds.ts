@@ -6,7 +6,7 @@ import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/dra
 import type { NamespacedName, ObjectServer } from '../../../kubernetes/port.ts';
 import { createLimiter } from '../../../observe/discovery/concurrency-limit.ts';
 
-/** `--confirm suspend:budget/NAMESPACE/NAME` */
+/** Lists the budgets that the user named with `--confirm suspend:budget/NAMESPACE/NAME`. */
 export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly NamespacedName[] {
   return [...confirmed].flatMap((text) => {
     const [kind, namespace = '', name = '', ...rest] = text.split('/');

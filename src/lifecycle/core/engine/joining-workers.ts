@@ -1,6 +1,6 @@
 /**
- * Tracks the workers that join during this run. They count as unavailable until Ready, because they may replace lost workers, which cannot be
- * determined after a killed run.
+ * Tracks the workers that join during this run. Each counts as unavailable until it is Ready, because it may be replacing a lost worker. After
+ * a killed run, a replacement cannot be distinguished from a new worker.
  */
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';

@@ -68,7 +68,7 @@ export class NodeClearing {
       const left = await this.#commands.finishEarlier(observation, signal);
       if (left !== undefined) return left;
       const why = await this.#whyGatesWait(session.objects, observation, 'before', signal);
-      // Storage does not recover on a node that a killed run has left cordoned.
+      // Uncordon a node that a killed run left cordoned, since storage cannot recover on a cordoned node.
       if (why !== undefined && registered.cordonedBy !== undefined && this.#cordoned === undefined) {
         await uncordonNode(session.objects, registered.name, { signal });
         tools.expireNodes?.();
@@ -219,7 +219,7 @@ function isCordonedByOwner({ schedulable, cordonedBy }: KubernetesNodeObservatio
   return !schedulable && cordonedBy === undefined;
 }
 
-/** A cordon is a common reason why storage stays incomplete. */
+/** A message suffix that lists manually cordoned nodes, a common reason why storage does not recover. */
 function cordonsText({ kubernetes }: Observation): string {
   const nodes = kubernetes.kind === 'unread' ? [] : kubernetes.value.nodes.filter(isCordonedByOwner);
   return nodes.length === 0 ? '' : `; cordoned by hand: ${nodes.map(({ name }) => name).join(', ')}`;

@@ -25,7 +25,10 @@ export type Acquisition =
   | { readonly kind: 'held'; readonly releasedBy?: string | undefined }
   | { readonly kind: 'unwritable'; readonly why: string };
 
-/** Twice the duration of Ichor's own Lease. A Lease that lasts longer was written by a person or another program. */
+/**
+ * How long to wait for another holder's Lease to expire: twice the duration of Ichor's own Lease. A longer Lease was written by a person or
+ * another program.
+ */
 const HOLDER_DEADLINE_MS = 60_000;
 /** An API server that answers gets this long to accept the Lease. */
 const WRITE_DEADLINE_MS = 10_000;
@@ -94,7 +97,8 @@ export class RunLease {
   /** Returns a wait reason, or undefined if the step may act. Rejects like `acquire`. */
   async admit(step: Step, observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     if (!needsLease(step)) return undefined;
-    // A computer that was suspended may have lost the Lease, and these steps would harm the next holder's work.
+    // Recheck the Lease before disruptions and cleanups. This computer may have lost the Lease while suspended, and such steps would harm the
+    // new holder's work.
     const isCritical = countsTowardDisruptionLimit(step, observation) || traitsOf(step).cleansUp === true;
     if (!isCritical && this.#parts.lock.latest?.kind !== 'taken') return undefined;
     const attempt = await this.#take(signal);
@@ -130,7 +134,7 @@ export class RunLease {
     const holder = visibleText(attempt.holder);
     if (attempt.isAlive)
       throw new BusyError(`${cluster} is being changed by ${holder}`, {
-        hint: 'Wait for it or stop it there. Then run this again. `kubectl -n kube-system get lease ichor` shows who changes the cluster.',
+        hint: 'Wait for that run, or stop it on its computer. Then run this again. `kubectl -n kube-system get lease ichor` shows who changes the cluster.',
       });
     this.#waitingSince ??= monotonic(clock);
     const seconds = HOLDER_DEADLINE_MS / 1000;

@@ -29,7 +29,7 @@ export async function runStepsWatched(
   signal: AbortSignal,
 ): Promise<WatchedOutcomes> {
   const stop = new AbortController();
-  // Every pending call to every node listens to this signal.
+  // Disable the listener limit, since every pending call to every node listens to this signal.
   setMaxListeners(0, stop.signal);
   const onParent = (): void => stop.abort(signal.reason);
   if (signal.aborted) onParent();
@@ -76,9 +76,12 @@ interface Stall {
   readonly isTold: boolean;
 }
 
-/** Gives a time server a chance to correct the clock. Including the initial observation, the wait stays under a minute. */
+/**
+ * How long to wait before reporting a stalled node, which gives a time server a chance to correct its clock. Including the initial
+ * observation, the wait stays under a minute.
+ */
 const PATIENCE_MS = 30_000;
-/** A VPN may be down for a moment. */
+/** How long to wait before reporting a blocked network path, since a VPN may be down only briefly. */
 const BARRIER_PATIENCE_MS = 10_000;
 const CHECK_INTERVAL_MS = 5_000;
 
@@ -110,7 +113,7 @@ class StalledNodes {
     this.#question?.stop.abort();
   }
 
-  /** A virtual machine that this run has just switched on takes its time to start. */
+  /** Starts the wait for a node's first answer. Allows extra boot time if an earlier step has just started the machine. */
   #search({ waitsFor, estimateMs }: Step): { readonly since: number; readonly startMs: number } {
     return { since: monotonic(this.#parts.clock), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
   }
@@ -205,7 +208,9 @@ function obstacleOf(reached: Reached): Obstacle | undefined {
   if (last?.isUp === true) return undefined;
   return {
     why: hint === undefined ? 'nothing answers at its address' : why,
-    hint: hint ?? 'Check that it is on and booted into Talos, its cable and VLAN, and its address in the file.',
+    hint:
+      hint ??
+      'Check that the machine is on and booted into Talos. Then check its cable, its VLAN and its address in the cluster file.',
     isLasting: false,
     patienceMs: PATIENCE_MS,
   };

@@ -29,7 +29,7 @@ export interface StatusOptions extends Partial<Pick<AssessParts, 'findRun' | 're
 export const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
 /** A run counts as ended this long after its Lease has expired: the clocks of two computers may differ a little. */
 const LEASE_PATIENCE_MS = 60_000;
-/** A VIP that is released moves within seconds. */
+/** How long `status` rechecks transient faults. For example, a released VIP moves within seconds. */
 const STATUS_PATIENCE_MS = 10_000;
 
 export class StatusReader {

@@ -24,9 +24,12 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
 const LONGEST_PAUSE_MS = 5_000;
 /** A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll. */
 const AWAY_PAUSE_MS = 1_500;
-/** etcd membership has no watch stream, but a promoted learner causes a health event. */
+/** The poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner causes a health event. */
 const ETCD_PAUSE_MS = 2_000;
-/** Kubernetes state has no watch stream here, but a node emits an event when its own Node becomes Ready. */
+/**
+ * The poll interval for steps that read Kubernetes. There is no watch stream for that state, although a node emits an event when its own Node
+ * becomes Ready.
+ */
 const KUBERNETES_PAUSE_MS = 1_000;
 
 export interface Pace {

@@ -95,7 +95,7 @@ export class StepReport {
   #textOf(condition: string, cause: WaitCause | undefined): string {
     if (this.#asked !== undefined) return `you to ${this.#asked.instruction}`;
     if (cause === undefined) return condition;
-    // The details of the condition change with every turn of a crash loop.
+    // During a crash loop, show the step's fixed wait reason, since the condition's text changes with every restart.
     return `${cause.kind === 'crash' ? this.#step.waitingFor : condition} (${cause.message})`;
   }
 

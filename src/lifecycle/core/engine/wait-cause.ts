@@ -36,7 +36,7 @@ export class WaitCauses {
   #cause: WaitCause | undefined;
   #misses = 0;
 
-  /** A step of the whole cluster waits for its control planes. */
+  /** For a cluster-wide step, the causes are read from the control planes. */
   constructor(tools: Tools, step: Step) {
     const { node } = step;
     const { needsComponents = [], restartsService = false } = traitsOf(step);
@@ -102,7 +102,8 @@ export class WaitCauses {
     );
     if (refusing.length === 0) return undefined;
     const running = await readRunningConfig(node);
-    // Another step may be about to correct the setting, unless the file has it too.
+    // Before the restart, a rejected setting is final only if the desired config has it too. Otherwise another step may be about to correct
+    // it.
     const wanted = this.#tools.rendered.get(node.name)?.config ?? '';
     if (!this.#hasRestarted) return refusing.find((problem) => isRefusedIn([running, wanted], problem));
     // Talos restarts the kubelet with each config, so its crash is current even if the error names no flag.

@@ -67,7 +67,7 @@ export async function verifyHealth(parts: VerifyParts, request: VerifyRequest, s
   }
 }
 
-/** All steps have ended, so nothing will correct a setting that a component refuses. */
+/** True if a component rejects one of its settings. Waiting is then pointless, since no step is left to correct the setting. */
 async function hasRefusedSetting(input: HealthInput, conditions: readonly Condition[]): Promise<boolean> {
   if (!conditions.some(({ name, state }) => name === 'no-diagnostics' && state === 'failed')) return false;
   const options = { signal: input.signal };

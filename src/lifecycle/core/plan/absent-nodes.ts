@@ -55,14 +55,14 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
   if (server !== undefined)
     return {
       why: `kube-apiserver on ${name} is not ready (${server.why})`,
-      hint: `If it does not come up, \`ichor logs ${shellWord(name)} kube-apiserver\` says why.`,
+      hint: `If the API server does not come up, \`ichor logs ${shellWord(name)} kube-apiserver\` says why.`,
     };
   if (registered === undefined) return undefined;
   if (isNotReady(name, observation)) return { why: `${name} is not Ready` };
   return isBeingDrained(registered, observation.at)
     ? {
         why: `${name} is cordoned, so somebody may be about to take it down`,
-        hint: `If nobody is, \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour does not matter.`,
+        hint: `If nobody is working on the node, run \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour does not matter.`,
       }
     : undefined;
 }
@@ -107,7 +107,7 @@ export function isAbsentWorker(name: string, observation: Observation): boolean 
   if (seen === undefined) return false;
   if (seen.reached.kind !== 'secure') return true;
   const stage = valueOf(seen.facts.stage)?.stage;
-  // The kubelet may just have been restarted by an earlier run or a user.
+  // Check the kubelet too, since an earlier run or a user may have just restarted it.
   const kubelet = valueOf(seen.facts.services)?.find(({ id }) => id === 'kubelet');
   return (stage !== undefined && stage !== 'running') || (kubelet !== undefined && kubelet.health !== 'healthy');
 }

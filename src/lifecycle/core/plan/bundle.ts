@@ -63,7 +63,7 @@ export function strayCas({
     const finding: HintedFinding = {
       ...byRule('stray-ca'),
       message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that neither the bundle nor the file names`,
-      hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` drops it. To keep it, add it to the file with a patch.`,
+      hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
     };
     return { secret, finding };
   });

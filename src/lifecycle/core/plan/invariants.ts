@@ -27,12 +27,12 @@ import { unorderedPlanes } from './disruption-order.ts';
 import { downgradeConsents } from './downgrades.ts';
 
 export interface Violation {
-  /** kebab-case, stable: `second-bootstrap`. */
+  /** The invariant's stable kebab-case id, such as `second-bootstrap`. */
   readonly invariant: string;
   readonly step: string;
   readonly message: string;
   readonly hint?: string;
-  /** The consent that would allow it. */
+  /** The consent that would allow the step despite this violation. */
   readonly consent?: Consent;
   /** True if other steps of this run, which have their own deadlines, will resolve the violation. */
   readonly endsInThisRun?: boolean;
@@ -96,8 +96,8 @@ export function violationsOfStart(
 export function isDisruption(step: Step, observation: Observation): boolean {
   const { takesNodeDown, sharesOutage } = traitsOf(step);
   if (takesNodeDown !== true || sharesOutage === true || step.node === undefined) return false;
-  // A machine in maintenance, or one that does not answer, serves nothing, even if Kubernetes still lists it. The engine asks again with
-  // the current observation right before it acts.
+  // Taking down an unreachable machine, or one in maintenance mode, disrupts nothing, even if Kubernetes still lists it. The engine checks
+  // again right before it acts.
   if (nodeIn(observation, step.node)?.reached.kind !== 'secure') return false;
   return etcdOf(observation).voters.some((voter) => voter.node === step.node) || isRegistered(step.node, observation);
 }
@@ -239,7 +239,7 @@ export function quorumLossWithout(
     return {
       invariant: 'quorum-unknown',
       message: `Ichor cannot tell whether etcd works without ${node}: its etcd was not read`,
-      hint: 'Wait until it answers.',
+      hint: 'Wait until etcd on that node answers.',
     };
   const { voters: present, size: known } = etcdOf(observation);
   if (known === 1 || !present.some((voter) => voter.node === node)) return undefined;
@@ -254,7 +254,7 @@ export function quorumLossWithout(
     message: `etcd has ${total} voters and needs ${needed}; without ${[...down].join(', ')} only ${left} would be left`,
     hint:
       known === 2
-        ? 'With two members etcd cannot lose either of them, and Talos refuses it: add a third control plane. If the file has one, `ichor apply` lets it join.'
+        ? 'A two-member etcd loses quorum if either member is down, so Talos refuses: add a third control plane. If the cluster file already lists one, `ichor apply` lets it join.'
         : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
           ? 'Some members are not in the file. Bring them back and add them to the file, or take them out with `ichor remove`.'
           : 'Bring the other control planes back first.',

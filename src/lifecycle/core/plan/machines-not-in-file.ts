@@ -23,7 +23,7 @@ export function inventoryFindings(
 
 /** An unlisted etcd member has its own rule, because it still counts towards quorum. */
 function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding {
-  const hint = `Add it to the file, or take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
+  const hint = `Add the node to the cluster file, or remove it from the cluster: \`ichor remove ${shellWord(name)}\`.`;
   if (member !== undefined) {
     const message = `${name} is a member of etcd, but not in the file`;
     return { ...byRule('etcd-member-unnamed'), message, hint };
@@ -36,7 +36,8 @@ function silentFindings({ nodes, others = [] }: Observation): readonly Finding[]
   return (nodes.some(hasEtcd) ? [] : others).flatMap(({ etcd, placeOf }): readonly Finding[] => {
     if (etcd?.kind !== 'silent' || placeOf !== undefined) return [];
     const message = `a machine that is not in the file may hold this cluster's etcd, so no new etcd is bootstrapped: ${etcd.why}`;
-    const hint = 'Add it to the file. If you do not need it any more, reset it or switch it off. Then run this again.';
+    const hint =
+      'Add the machine to the cluster file. If you do not need it any more, reset it or switch it off. Then run this again.';
     return [{ ...byRule('etcd-elsewhere'), message, hint }];
   });
 }

@@ -40,7 +40,7 @@ function endpointFindings(
   const { host } = cluster.endpoint;
   if (planes.length < 2 || !planes.some((plane) => plane.name === node && wantedIp(plane) === host)) return [];
   const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
-  const hint = 'Write a VIP or another control plane as `endpoint`, and run `ichor apply`.';
+  const hint = 'Set `endpoint` to a VIP or another control plane, and run `ichor apply`.';
   if (isForGood && answers)
     throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
   return [{ ...byRule('endpoint-goes'), message, ...(isForGood && { hint }), node }];

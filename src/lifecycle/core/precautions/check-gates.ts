@@ -7,13 +7,13 @@ import type { ClusterStep } from '../step/step.ts';
 /** `first` is the node name that is passed to the checks. */
 export const checkGates = definePrecaution<ClusterStep<{ first: string }>>({
   kind: 'check-gates',
-  describe: () => 'check the gates of the file',
+  describe: () => 'check the gates in the cluster file',
   outcome: () => ({ does: [], before: 'the gates must pass' }),
   async run({ args }, { gates, confirmed, signal }) {
     if (gates === undefined) return 'gates are not checked on simulated machines';
     const why = await gates({ node: args.first, when: 'before', skips: skippedGates(confirmed) }, signal);
     if (why === undefined) return 'the gates pass';
-    throw new IchorError('refused', `a gate of the file does not pass: ${why}`, {
+    throw new IchorError('refused', `a gate in the cluster file does not pass: ${why}`, {
       hint: `Nothing was wiped. To go on without the gates, add ${confirmText([SKIP_GATES])}.`,
     });
   },

@@ -11,7 +11,7 @@ import { traitsOf } from '../step/step-kind.ts';
 
 /** `except`: nodes whose cordon stays. */
 export function planLeftovers(draft: Draft, except: readonly string[] = []): void {
-  // An etcd alarm blocks the cleanup's writes, which would then hold up the repair of the alarm.
+  // Skip the cleanup during an etcd alarm. Its writes would be rejected, and would hold up the steps that clear the alarm.
   if (etcdAlarms(draft.input.observation).length > 0) return;
   planUncordons(draft, except);
   planBudgets(draft);

@@ -9,7 +9,7 @@ export interface Precaution<S extends Step>
   run(step: S, context: StepContext): Promise<string>;
 }
 
-/** A precaution leaves no trace on a node, so each run takes it again. */
+/** Defines a precaution step. Every run repeats its precautions, since the nodes do not record that one was taken. */
 export function definePrecaution<S extends Step>({ run, admit = () => GO, ...definition }: Precaution<S>): StepKind<S> {
   return defineStep<S>({
     ...definition,

@@ -34,7 +34,7 @@ export function withPrecautions(plan: Plan, input: PlanInput): Plan {
   if (backup !== undefined) saveEtcd.add(draft, { ...next(draft, 'data is erased', 'the backup'), args: backup });
   addKeptSecrets(draft, plan.steps, loss);
   for (const args of plan.steps.flatMap((step) => traitsOf(step).restores ?? []))
-    verifyBackup.add(draft, { ...next(draft, 'etcd starts from it', 'the file to be read'), args });
+    verifyBackup.add(draft, { ...next(draft, 'etcd is restored from this backup', 'the file to be read'), args });
   const stated = plan.steps.map((step) => withStatedRisk(step, loss, backup));
   const steps = withRoutineBackup(draft, afterPrecautions(stated, draft.steps));
   return { ...plan, steps, estimateMs: criticalPathMs(steps) };
@@ -59,11 +59,11 @@ function etcdLoss({ input, inventory: { etcd } }: Draft, all: readonly Step[]): 
   const isErased = ({ node }: { readonly node: string }): boolean => steps.some((step) => step.node === node);
   const nodes = input.observation.nodes.filter(isErased);
   const isKept = etcd.voters.some((voter) => voter.healthy && !isErased(voter));
-  // After two bootstraps, the other voters belong to another etcd.
+  // A sole member also holds a last copy: after two bootstraps, the other voters belong to a different etcd cluster.
   return { steps, nodes, isLastCopy: !isKept || nodes.some(({ node }) => etcd.membersWith(node) === 1) };
 }
 
-/** A destroying step counts unless it is known to wipe only other volumes and disks. */
+/** True if the step may erase etcd data. Any destructive step counts, unless it is known to wipe only other volumes and disks. */
 function erasesEtcd(step: Step, { facts }: NodeObservation): boolean {
   const { destroys, emptiesEtcd, leavesCluster, wipes } = traitsOf(step);
   if (destroys === undefined) return emptiesEtcd === true;
@@ -86,7 +86,7 @@ function backupBeforeWipe(
 ): SaveEtcdArguments | undefined {
   const isAskedFor = steps.some((step) => traitsOf(step).needsBackup === 'wipe');
   const sources = isAskedFor ? observation.nodes.filter(hasEtcd) : loss.isLastCopy ? loss.nodes : [];
-  // A node that is being wiped cannot be read any more: the killed run has saved its database.
+  // Skip nodes that are already being wiped. They can no longer be read, and the interrupted run has saved their databases.
   const readable = sources.filter((seen) => seen.reached.kind === 'secure' && mayHaveEtcd(seen) && !isResetting(seen));
   if (readable.length === 0) return undefined;
   const holders = readable.map(({ node }) => node);
@@ -142,7 +142,7 @@ function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): v
   });
 }
 
-/** Nothing is changed before the last precaution has passed. Only the wait for silent machines comes earlier. */
+/** Makes the steps wait for the last precaution. Only the wait for unreachable machines may run earlier. */
 function afterPrecautions(steps: readonly Step[], precautions: readonly Step[]): readonly Step[] {
   const last = precautions.at(-1);
   if (last === undefined) return steps;

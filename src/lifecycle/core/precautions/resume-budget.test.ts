@@ -8,6 +8,6 @@ function out(namespace: string) {
 testJudge(resumeBudget, { namespace: 'shop', name: 'db' }, [
   ['no API server answers', seen(), 'pending', 'the Kubernetes API'],
   ['it is still out', out('shop'), 'pending', 'shop/db to be put back'],
-  ['one of another namespace is out', out('blog'), 'done', 'in force again'],
-  ['none is out', withApi(seen()), 'done', 'in force again'],
+  ['one of another namespace is out', out('blog'), 'done', 'is restored'],
+  ['none is out', withApi(seen()), 'done', 'is restored'],
 ]);

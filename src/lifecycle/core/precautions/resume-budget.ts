@@ -20,7 +20,7 @@ export const resumeBudget = defineStep<BudgetStep>({
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
       ? due(`the budget ${nameOf(step)} to be put back`)
-      : done('it is in force again');
+      : done('the budget is restored');
   },
   action: { run },
 });

@@ -6,5 +6,5 @@ const paused = { ...withApi(seen()), pausedGitOps: [{ object: 'Application argoc
 testJudge(resumeGitOps, {}, [
   ['no API server answers', seen(), 'pending', 'the Kubernetes API'],
   ['one object is still paused', paused, 'pending', 'Application argocd/root to sync again'],
-  ['none is paused', withApi(seen()), 'done', 'syncs as before'],
+  ['none is paused', withApi(seen()), 'done', 'resumed syncing'],
 ]);

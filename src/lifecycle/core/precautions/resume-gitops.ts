@@ -20,7 +20,7 @@ export const resumeGitOps = defineStep<GitOpsStep>({
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return pausedGitOps.length > 0
       ? due(`${pausedGitOps.map(({ object }) => object).join(', ')} to sync again`)
-      : done('it syncs as before');
+      : done('GitOps has resumed syncing');
   },
   action: { run },
 });

@@ -81,7 +81,7 @@ export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: stri
   const saved = await saveNewestDatabase(saving, ({ node, why }) => problems.push(`${node}: ${why}`));
   if (saved === undefined)
     throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
-  const unread = problems.length === 0 ? '' : ` Others may have newer data (${problems.join('; ')}).`;
+  const unread = problems.length === 0 ? '' : ` Other control planes may have newer data (${problems.join('; ')}).`;
   warn(`etcd has no leader, so this is the database of ${saved.node} alone.${unread}`);
   return saved.path;
 }
@@ -129,7 +129,7 @@ async function withDatabase<T>(
 
 async function databaseOf({ session, options }: OpenNode, origin: SnapshotOrigin): Promise<AsyncIterable<Uint8Array>> {
   if (origin === 'file') return session.etcdDatabaseFile(options);
-  // EtcdSnapshot hangs while etcd does not run.
+  // Check that etcd responds first, since EtcdSnapshot hangs while etcd is down.
   await session.etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS });
   return session.etcdSnapshot(options);
 }

@@ -21,7 +21,7 @@ export const saveKept = definePrecaution<ClusterStep<{ file: string; isLastCopy:
       const message = `the Secrets of \`keep\` could not be saved (${messageOf(reason)})`;
       if (args.isLastCopy && !confirmed.has(ERASE_KEPT))
         throw new IchorError('refused', `${message}, and the wipe would erase their last copy`, {
-          hint: `Nothing was wiped. If they are saved elsewhere or may be lost, add ${confirmText([ERASE_KEPT])}.`,
+          hint: `Nothing was wiped. If the Secrets are saved elsewhere or you can afford to lose them, add ${confirmText([ERASE_KEPT])}.`,
         });
       report(`warning: ${message}`);
       return `${args.file} stays as it is`;

@@ -68,7 +68,7 @@ function reliesOnOutdated({ steps }: Plan, cluster: Cluster, observation: Observ
   return steps.some((step) => traitsOf(step).enrollsMachine) && !startsAnew;
 }
 
-/** Without one of the two APIs, a run could not check the quorum, drain a node or take the Lease. */
+/** True if outdated secrets block the Talos or Kubernetes API. A run could then not check quorum, drain a node or acquire the Lease. */
 function lacksAccess(cluster: Cluster, observation: Observation): boolean {
   return outdatedOnControlPlanes(cluster, observation).some(
     ({ name }) => name === 'talos-ca' || (name === 'kubernetes-ca' && observation.kubernetes.kind === 'unread'),

@@ -114,7 +114,7 @@ async function storageFindings(
   const why = await whyStorageWaits(objects, { skips: skippedGates(confirmed), signal }).catch(() => undefined);
   signal.throwIfAborted();
   if (why === undefined) return [];
-  const hint = 'The run waits for that. `--confirm skip:gates` does not wait.';
+  const hint = 'The run waits until the storage is ready. To skip the wait, add `--confirm skip:gates`.';
   return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];
 }
 
@@ -127,7 +127,7 @@ function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: Rea
       severity: 'warning',
       rule: 'drain-budget',
       message: `the budget ${name} is put back first, and may block a drain again`,
-      hint: `\`--confirm suspend:budget/${name}\` suspends it during each disruption.`,
+      hint: `\`--confirm suspend:budget/${name}\` suspends the budget during each disruption.`,
     }));
 }
 

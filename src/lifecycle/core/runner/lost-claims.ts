@@ -15,7 +15,7 @@ import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** A deleted node's claims remain, and keep their pods from starting elsewhere. */
+/** Reports the claims on a node that is being deleted. They remain, and keep their pods from starting elsewhere. */
 export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
   const warn = volumeWarningFactory(step.node ?? node, step.node ?? node);
@@ -23,7 +23,7 @@ export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding
     ...warn(
       'these volumes are on the machine that is removed',
       withUsers(claimsOn(node, load), load),
-      'Their pods wait for it. Restore the data, or delete the claims.',
+      'Pods that use these volumes will wait for the removed machine. Restore the data, or delete the claims.',
     ),
     ...warn(
       LAST_REPLICA,
@@ -42,7 +42,7 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
   const wiped = claims.filter((claim) => pathOf(claim) !== undefined && isWiped(pathOf(claim) ?? ''));
   // A CSI driver does not report a volume's path.
   const unknown = claims.filter((claim) => pathOf(claim) === undefined);
-  const hint = 'Copy it first if you need it. The claims stay bound.';
+  const hint = 'Copy the data first if you need it. The claims stay bound.';
   const warn = volumeWarningFactory(name, name);
   return [
     ...warn('the data of these claims is wiped', withUsers(wiped, load), hint),
@@ -52,7 +52,7 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
 }
 
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
-const MORE_REPLICAS = 'Give them a replica on another node first, or back them up.';
+const MORE_REPLICAS = 'Give these volumes a replica on another node first, or back them up.';
 
 function lastReplicas(
   { replicated = [] }: ClusterLoad,

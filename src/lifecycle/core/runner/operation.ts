@@ -31,7 +31,7 @@ export interface Operation<Facts = unknown> {
   readonly node?: string;
   /** Allows `node` to be a machine that is not in the file. */
   readonly takesUnlisted?: true;
-  /** How much of the file's configs reaches nodes. With `none` the secrets of features are not opened. */
+  /** How much of the rendered configs the operation sends to nodes. With `none`, feature secrets are not loaded. */
   readonly sends: 'none' | 'parts' | 'configs' | 'configs-if-planned';
   /** The behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
   readonly withoutLease: 'runs' | 'refused';

@@ -116,14 +116,14 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
   if (node !== undefined) {
     const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];
     if (named !== undefined && reached?.kind === 'secure' && reached.address !== named)
-      throw new IchorError('refused', `the ${node} of the file answers at ${reached.address}, not at ${named}`, {
-        hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the file. Else leave \`--at\` out.`,
+      throw new IchorError('refused', `the node ${node} answers at ${reached.address}, not at ${named}`, {
+        hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the cluster file. Otherwise omit \`--at\`.`,
       });
     identify(cluster, observation, admitted).binding(node);
   }
   const why = withoutLease === 'refused' ? whyNoLease(observation) : undefined;
   if (why !== undefined)
-    throw new IchorError('unreachable', `\`${command}\` needs a cluster that takes writes: ${why}`, {
+    throw new IchorError('unreachable', `\`${command}\` needs a cluster that accepts writes: ${why}`, {
       hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     });
 }
@@ -131,7 +131,7 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
 /** Adds all consents to the plan, each with the `--confirm` value that grants it, and warns about unknown values. */
 export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents): Plan {
   const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
-  // A rebuild has listed the images of its later rounds already.
+  // Add publish consents only if the plan has none. A rebuild has already added them for the images of its later rounds.
   if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
   const distinct = [...new Map(all.map((one) => [`${consentToken(one)} ${one.loss}`, one])).values()];
   const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
@@ -167,7 +167,7 @@ export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): 
 /** Adds findings to a dry run's plan that explain why a real run would be refused or would wait. */
 export function withRefusals(reading: Reading): Plan {
   const { plan, input } = reading;
-  // Several steps may need the same consent.
+  // Deduplicate the violations, since several steps may need the same consent.
   const violations = new Map(violationsIn(reading, plan.steps).map((one) => [`${one.message} ${one.hint}`, one]));
   const refusals = [...violations.values()].map(wouldBeRefused);
   const waits = plan.steps

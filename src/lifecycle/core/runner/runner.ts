@@ -75,7 +75,7 @@ async function runRounds(session: Session): Promise<Ending> {
     const reading = await readWithOffers(session);
     const { plan, input } = reading;
     progress.plan = plan;
-    // Every Kubernetes version on the way takes a round of its own.
+    // Allow an extra round for each stage of the upgrade path.
     stages = Math.max(stages, plan.path?.length ?? 0);
     const steps = await admit(session, reading, rounds + idle === 0);
     const engine = { ...parts, cluster: fleetOf(input), ...optional('deadlineHint', operation.stoppedHint) };
@@ -156,7 +156,7 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
   const moved = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
   if (moved !== undefined)
     throw new IchorError('world-moved', `the plan is out of date: ${moved}`, {
-      hint: 'Give the same `--confirm`, `--node` and `--prune` as `ichor plan` had. If they are the same, make and review a new plan.',
+      hint: 'Give the same `--confirm`, `--node` and `--prune` flags that you gave to `ichor plan`. If they are the same, make and review a new plan.',
     });
   if (plan.steps.length === 0) return [];
   // Any reboot needs approval: a kept machine serves nothing in this cluster, but may still matter to someone.
@@ -229,7 +229,7 @@ async function takeLease({ parts, operation, request, signal }: Session, { input
     });
 }
 
-/** A failure on a node is more useful than the steps that it blocked; a refusal is more useful than a deadline. */
+/** Picks the most useful failure to report: a node's failure rather than the steps that it blocked, and a refusal rather than a timeout. */
 function worstFailure(outcomes: readonly StepOutcome[]): Ending | undefined {
   const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? [outcome.error] : []));
   const rank = (code: IchorErrorCode): number => [4, 3, 1, 5].indexOf(ERROR_CODES[code].exit);

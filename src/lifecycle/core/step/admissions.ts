@@ -5,14 +5,17 @@ import { takesChanges } from './repairs.ts';
 import { GO, wait, type Admission } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
-/** The node answers with its config, and has finished booting. */
+/** Admits the step once the node is configured and has finished booting. */
 export function whenRunning({ node }: NodeStep, observation: Observation): Admission {
   const seen = nodeIn(observation, node);
   if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);
   return valueOf(seen.facts.stage)?.stage === 'running' ? GO : wait(`${node} to be running`);
 }
 
-/** As `whenRunning`, but the node may still be booting: the step may be what a stuck boot needs. Any other activity would be cut off. */
+/**
+ * Like `whenRunning`, but also admits a booting node, since the step may fix a stuck boot. In any other stage, the step would interrupt the
+ * node's work.
+ */
 export function whenIdle({ node }: NodeStep, observation: Observation): Admission {
   const seen = nodeIn(observation, node);
   if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);

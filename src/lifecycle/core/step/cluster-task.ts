@@ -51,7 +51,7 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
   });
 }
 
-/** An earlier run may have been killed while an API server restarted. */
+/** Admits the task once the control planes have settled. An earlier run may have been killed during an API server restart. */
 function whenSettled({ nodes, kubernetes }: Observation): Admission {
   for (const node of nodes.filter(({ facts }) => facts.etcd.kind === 'read')) {
     if (!isVoter(node)) return wait(`every control plane to be a healthy voter: ${etcdText(node)}`);

@@ -120,7 +120,7 @@ export function factDigests(
 export interface PlanInput {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** The image that each node should run; nodes that are not in it are never upgraded. */
+  /** The image that each node should run. Nodes without an entry are never upgraded. */
   readonly images?: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly now: number;
@@ -128,7 +128,7 @@ export interface PlanInput {
   /** Observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
-  /** The secrets were made for this run, so no machine has been a node of this cluster. */
+  /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
 }
 

@@ -11,7 +11,7 @@ export const ESTIMATES_MS = {
   /** The host downloads an ISO of some hundred megabytes first, once for all machines that boot it. */
   createVm: 90_000,
   startVm: 5_000,
-  /** POST, bootloader, network and the start of Talos of a machine that has just been powered on. */
+  /** The time from power-on until Talos answers: POST, bootloader, network and Talos startup. */
   reachMetal: 4 * MINUTE,
   reachVirtual: 1 * MINUTE,
   apply: 5_000,
@@ -22,7 +22,7 @@ export const ESTIMATES_MS = {
   /** Pulling the installer, writing the disk, rebooting. A server's firmware takes most of it. */
   installMetal: 5 * MINUTE,
   installVirtual: 2 * MINUTE,
-  /** Stopping pods, firmware, being Ready. */
+  /** The time to stop the pods, boot through the firmware and become Ready. */
   rebootMetal: 6 * MINUTE,
   rebootVirtual: 2 * MINUTE,
   /** Draining, stopping pods and services. */
@@ -40,7 +40,7 @@ export const ESTIMATES_MS = {
   installAddon: 150_000,
   removeAddon: 30_000,
   tryAddon: 30_000,
-  /** Partition, file system, mount. */
+  /** The time to partition, format and mount a volume. */
   volumeReady: 10_000,
   remakeVolume: 30_000,
   /** Draining, resetting, rebooting, pulling images again and rejoining etcd. */

@@ -33,7 +33,7 @@ export async function runBefore(gated: GatedNode): Promise<void> {
     const why = await run(gate, 'before', gated);
     if (why !== undefined)
       throw new IchorError('failed', `${node} was not taken down: ${why}`, {
-        hint: `Fix the command and run this again. \`--confirm skip:gate/${gate.name}\` goes on when it fails.`,
+        hint: `Fix the command and run this again. \`--confirm skip:gate/${gate.name}\` ignores a failure of this gate.`,
       });
   }
 }
@@ -50,7 +50,7 @@ export async function runAfter(gated: GatedNode): Promise<string | undefined> {
         `the file has no \`after\` for the gate ${visibleText(name)} any more: undo its \`before\` for ${node} yourself`,
       );
     const why = gate && (await run(gate, 'after', gated));
-    if (why !== undefined) return `${why} (\`--confirm skip:gate/${name}\` goes on when it fails)`;
+    if (why !== undefined) return `${why} (\`--confirm skip:gate/${name}\` ignores a failure of this gate)`;
     await noteCommands(objects, registeredAs, due, { signal });
     begun?.delete(name);
   }

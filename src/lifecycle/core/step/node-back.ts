@@ -70,10 +70,10 @@ export function cameUpWithoutConfig(node: string): Judgement {
     kind: 'failed',
     code: 'failed',
     message: `${node} is in maintenance: it came up without its config`,
-    hint: 'Its STATE partition was not found or not read; the console says why. `ichor apply` sends the config again.',
+    hint: 'The node could not find or read its STATE partition; the console says why. `ichor apply` sends the config again.',
   };
 }
 
 /** The boot menu lists entries that wipe the disk next to the normal ones, with the same version. */
 export const BOOT_MENU =
-  'In its boot menu, take the entry with only a Talos version; after an upgrade there are two. Never take one that says "Reset": it wipes the node.';
+  'In the boot menu, choose the entry with only a Talos version; after an upgrade there are two. Never choose one that says "Reset": it wipes the node.';

@@ -17,7 +17,7 @@ export type PowerRequest =
   | { readonly kind: 'shutdown' }
   | { readonly kind: 'reset'; readonly reset: ResetRequest };
 
-/** The caller has drained the node, if it is to be drained. */
+/** Reboots, shuts down or resets the node. The caller must drain the node first if necessary. */
 export async function sendPower(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
   const machine = context.reach.machines().find(({ name }) => name === node.name);
   if (machine !== undefined && isContainer(machine)) return askPerson(node, context, request);

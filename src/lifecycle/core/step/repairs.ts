@@ -9,7 +9,7 @@ import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 
-/** Talos takes a config in these stages. A node whose services cannot start stays in `booting`. */
+/** True if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services cannot start. */
 export function takesChanges({ facts }: NodeObservation): boolean {
   return ['running', 'booting'].includes(valueOf(facts.stage)?.stage ?? '');
 }

@@ -24,9 +24,9 @@ export async function sendConfig(
     await session.applyConfiguration({ config, mode, dryRun: true }, options);
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
-    throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
+    throw new IchorError('failed', `${name} refuses the config change: ${reason.message}`, {
       cause: reason,
-      hint: 'It keeps the config that it had before this step. `ichor check` may know more.',
+      hint: 'The node keeps the config that it had before this step. `ichor check` may show the cause.',
     });
   }
   await prepare?.();
@@ -41,7 +41,7 @@ export async function refuseDuringTry(
   const held = await readHeldConfigs(session, options);
   if (held === undefined || !isInTryMode(held)) return;
   throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
-    hint: "It goes back to its old config by itself, most often within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
+    hint: "The node goes back to its old config by itself, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
   });
 }
 
@@ -71,7 +71,7 @@ export async function tryConfig({ name, session, options }: OpenNode, config: st
       await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
-    throw new IchorError('failed', `${name} refuses the change of its config: ${reason.message}`, {
+    throw new IchorError('failed', `${name} refuses the config change: ${reason.message}`, {
       cause: reason,
       hint: 'Nothing was changed. `ichor check` may know more.',
     });

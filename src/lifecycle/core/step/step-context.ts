@@ -59,7 +59,7 @@ export interface StepTools {
   readonly rotation?: Rotation | undefined;
   /** The CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
-  /** Checks that the file declares. */
+  /** Runs the gate checks from the cluster file. */
   readonly gates?: AskGates;
   readonly gateCommands?: readonly GateCommands[];
   /** Stores backups, and reads them back. */

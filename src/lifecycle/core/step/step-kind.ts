@@ -102,7 +102,10 @@ export interface StepKind<S extends Step = Step> extends StepDefinition<S> {
   among(steps: readonly Step[]): readonly S[];
 }
 
-/** A step carries its kind under this key, which copies keep and JSON leaves out. So the core needs no list of kinds. */
+/**
+ * The symbol under which a step stores its kind, so that the core needs no registry of kinds. Object copies keep the symbol, and JSON omits
+ * it.
+ */
 const KIND = Symbol('kind');
 
 type BoundStep = Step & { readonly [KIND]?: StepDefinition };

@@ -24,9 +24,9 @@ export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }:
   if (canonicalConfig(stored) === canonicalConfig(withImageNeeds(running, wanted, talos))) return;
   throw new IchorError(
     'refused',
-    `${node.name} has another config stored for its next boot than the one that it runs: a change now would discard one of the two`,
+    `${node.name} has another config stored for its next boot, which differs from its running config: a change now would discard one of the two`,
     {
-      hint: 'A staged config takes effect when the node reboots. Then run this again.',
+      hint: 'Reboot the node to apply the staged config. Then run this again.',
     },
   );
 }

@@ -87,7 +87,7 @@ export interface Traits {
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }
 
-/** Decides how long a backup is kept. `resumed`: the run continues an upgrade. */
+/** The reason for a backup, which decides how long it is kept. `resumed` means that the run continues an upgrade. */
 export type BackupOccasion = 'routine' | 'resumed' | 'wipe' | 'recovery';
 
 export interface VersionDowngrade {

@@ -15,12 +15,12 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
     ? {
         rule: 'foreign-node',
         message: `${node}: the machine at ${address} belongs to another cluster: ${why}`,
-        hint: 'Nothing is sent to it. Check the address, and that `secrets` names the current bundle. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
+        hint: 'Nothing is sent to this machine. Check the address, and that `secrets` names the current bundle. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
       }
     : {
         rule: 'identity-mismatch',
         message: `${node}: the machine at ${address} is another one: ${why}`,
-        hint: 'Nothing is sent to it. If new hardware is to take its place, switch this one off first and wait a minute. Else correct `mac`, `uuid` or `serial`, or name the right address with `--at`.',
+        hint: 'Nothing is sent to this machine. If new hardware replaces the node, switch the old machine off first and wait a minute. Otherwise correct `mac`, `uuid` or `serial`, or name the right address with `--at`.',
       };
 }
 

@@ -53,7 +53,7 @@ export interface VipHolder {
 
 const PROBE_MS = 200;
 const PROBE_PATIENCE_MS = 1_000;
-/** A candidate that died without resigning blocks the election until its 60 s session expires. */
+/** The timeout for the VIP to move. A candidate that died without resigning blocks the election until its 60 s session expires. */
 const LONGEST_MOVE_MS = 90_000;
 const RETURN_MS = 30_000;
 /** The interval for repeating the release, since the new kube-vip pod may win the address again. */
@@ -74,11 +74,11 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
   if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
   if (isInTryMode(held))
     throw new IchorError('refused', `${owner} is trying another config`, {
-      hint: 'Wait until that is decided, or run `ichor apply`.',
+      hint: 'Wait until the try-mode config is kept or reverted, or run `ichor apply`.',
     });
   if (held.persistent !== undefined && canonicalConfig(held.persistent.text) !== canonicalConfig(held.active.text))
     throw new IchorError('refused', `${owner} has another config for its next boot, which the drill would undo`, {
-      hint: `Run \`ichor reboot ${owner}\` first: that brings it into effect.`,
+      hint: `Run \`ichor reboot ${owner}\` first to apply the staged config.`,
     });
   const released = withReleasedVip(held.active.text, address);
   if (released === undefined)
@@ -86,7 +86,7 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
       'refused',
       `${owner} has the address ${address}, but its config does not declare it as a layer 2 VIP`,
       {
-        hint: 'It may be a fixed address there, or the VIP of a cloud.',
+        hint: 'The address may be a static address of that node, or a VIP that a cloud provider manages.',
       },
     );
   try {
@@ -108,11 +108,11 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
   const [owner] = holders;
   if (owner === undefined)
     throw new IchorError('refused', `no control plane has the VIP ${address}`, {
-      hint: '`ichor status` says what is missing. After a failure it moves within a minute.',
+      hint: '`ichor status` says what is missing. After a node fails, the VIP moves within a minute.',
     });
   if (holders.length > 1)
     throw new IchorError('refused', `${holders.join(' and ')} both have the VIP ${address}`, {
-      hint: 'One has it as a fixed address, or another program announces it too.',
+      hint: 'Either a node has the VIP as a static address, or another program announces the VIP too.',
     });
   const found = await Promise.all(
     controlPlanes(cluster).map(async ({ name }) => {
@@ -124,7 +124,7 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
   const others = found.flat();
   if (others.length === 0)
     throw new IchorError('refused', `no other control plane than ${owner} could take the VIP over`, {
-      hint: 'A drill needs a second one whose API server is ready.',
+      hint: 'A drill needs a second control plane whose API server is ready.',
     });
   if (!(await answers(parts, address, signal)))
     throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
@@ -194,8 +194,8 @@ async function awaitFailover(
   throw new IchorError('failed', `nobody has taken ${address} over within ${LONGEST_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined
-        ? `${owner} has its config back, and asks for the address again. \`ichor logs NODE machined\` says what the others do.`
-        : '`kubectl logs -n kube-system -l app.kubernetes.io/name=kube-vip-ds` says what the others do.',
+        ? `${owner} has its config back, and asks for the address again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
+        : '`kubectl logs -n kube-system -l app.kubernetes.io/name=kube-vip-ds` shows what the other control planes are doing.',
   });
 }
 

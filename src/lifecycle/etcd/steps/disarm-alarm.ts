@@ -22,7 +22,7 @@ export const disarmAlarm = defineStep<ClusterStep>({
         { node: context.observation.nodes.find(isVoter)?.node ?? '' },
         context,
         async ({ session, options }) => {
-          // The call clears every alarm, also one that was raised since the observation.
+          // Check for a new CORRUPT alarm first, since disarming also clears alarms that were raised after the observation.
           if ((await session.etcdAlarms(options)).some(({ alarm }) => alarm === 'corrupt'))
             return { kind: 'retry', why: 'the alarm CORRUPT to be gone' };
           await session.etcdDisarmAlarms(options);
@@ -39,11 +39,11 @@ export function planDisarming(draft: Draft): void {
   const repairs = draft.steps.filter((step) => step.kind === 'reboot-for-config' && isRepair(step));
   if (!fullMembers(observation).every((name) => repairs.some(({ node }) => node === name))) return;
   disarmAlarm.add(draft, {
-    because: 'etcd takes no writes until the alarm is cleared',
+    because: 'etcd rejects writes until the alarm is cleared',
     impact: 'live',
     preconditions: ['every member is below its quota'],
     waitsFor: repairs.map(({ id }) => id),
-    waitingFor: 'etcd to take writes again',
+    waitingFor: 'etcd to accept writes again',
     estimateMs: ESTIMATES_MS.apply,
   });
 }
@@ -67,6 +67,6 @@ function judge(_step: ClusterStep, observation: Observation, _before?: Observati
     kind: 'failed',
     code: 'failed',
     message: `etcd still has the alarm ${alarms.join(', ')}${full.length === 0 ? '' : `: the database of ${full.join(', ')} is near its quota`}`,
-    hint: 'Write a larger `quota-backend-bytes` under `cluster.etcd.extraArgs`. `ichor status` names the other ways out.',
+    hint: 'Write a larger `quota-backend-bytes` under `cluster.etcd.extraArgs`. `ichor status` lists other remedies.',
   };
 }

@@ -13,12 +13,12 @@ export const pullKubernetes = defineStep<PullStep>({
   kind: 'pull-kubernetes',
   scope: 'node',
   reads: ['stage'],
-  // Four images, for each of which Talos gives itself 20 minutes.
+  // Allows for four images, each with Talos' 20-minute pull timeout.
   deadlineMs: 90 * 60_000,
   traits: () => ({ isRoutine: true }),
   outcome: () => NO_OUTCOME,
   describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
-  // A pull ends when the image is there, and pulling it again costs nothing.
+  // A completed call is proof enough: a pull returns only once the image is present, and is cheap to repeat.
   judge: (step, _observation, _before, accepted = 0) =>
     accepted > 0 ? done(`has ${imagesOf(step).join(', ')}`) : due(`${step.node} to pull the images`),
   action: {

@@ -135,7 +135,7 @@ function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgem
 }
 
 function hintOf(node: string, part: string): string {
-  return `Its log says why it does not start: \`ichor logs ${shellWord(node)} ${part}\`. No later node was changed. Correct the file and run this again.`;
+  return `The log shows why ${part} does not start: \`ichor logs ${shellWord(node)} ${part}\`. No later node was changed. Correct the file and run this again.`;
 }
 
 function admit(step: PartStep, observation: Observation): Admission {
@@ -165,7 +165,7 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
   throw new IchorError(
     'refused',
     `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no component may be newer than an API server`,
-    { hint: 'Run it for all control planes: without `--node`, the API servers go first.' },
+    { hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.' },
   );
 }
 

@@ -64,11 +64,11 @@ export const deleteNode = defineStep<DeleteStep>({
 function whenGone(step: NodeStep, observation: Observation): Admission {
   const reached = nodeIn(observation, step.node)?.reached;
   return reached?.kind === 'secure'
-    ? { kind: 'wait', waitingFor: `${step.node} to be gone`, hint: 'It still answers with its config.' }
+    ? { kind: 'wait', waitingFor: `${step.node} to be gone`, hint: 'The node is still running with its config.' }
     : GO;
 }
 
-/** A worker that has the member's name now is not that member. */
+/** Like `whenGone`, but does not wait for a worker that merely reuses the member's name. */
 function whenNoMember(step: MemberStep, observation: Observation): Admission {
   return step.args.isNamesake === true ? GO : whenGone(step, observation);
 }

@@ -31,7 +31,7 @@ testJudge(changeNetwork, args, [
   ['it is cut off', seen(away('cp-1')), 'pending', 'to answer', { before }],
   ['it only tries it', seen(secure('cp-1', WELL, NEW, trial(2, true))), 'pending', 'to keep its new network'],
   ['it does not say whether it tries', seen(secure('cp-1', WELL, NEW)), 'pending', 'is in try mode'],
-  ['it tries another config', foreignTry, 'pending', 'to end the try'],
+  ['it tries another config', foreignTry, 'pending', 'to finish trying'],
   ['it fell back', seen(secure('cp-1', WELL, OLD, trial(3))), 'failed', 'back on its old network', { before }],
   ['kept, and not Ready', seen(secure('cp-1', WELL, NOT_READY, NEW, trial(3))), 'pending', 'Ready'],
   ['kept, and well', seen(secure('cp-1', WELL, NEW, trial(3))), 'done', 'is well; in effect: routes', { before }],
@@ -39,6 +39,6 @@ testJudge(changeNetwork, args, [
 
 testAdmit(changeNetwork, args, [
   ['all are well', before, 'go'],
-  ['it tries another config', foreignTry, 'to end the try'],
+  ['it tries another config', foreignTry, 'to finish trying'],
   ['another control plane does not vote', seen(...before.nodes, secure('cp-2', LEARNER)), 'healthy voter'],
 ]);

@@ -111,10 +111,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: PendingN
       : 'its running config differs from the file',
     // A trial that is already running disturbs nothing more.
     impact: isLeftOver ? 'live' : 'network',
-    preconditions: [
-      'every control plane is a healthy voter of etcd',
-      'no other config is stored there for its next boot',
-    ],
+    preconditions: ['every control plane is a healthy voter of etcd', 'the node has no other staged config'],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
     waitingFor: `${node.name} to be healthy with its new ${differences.some(({ effect }) => effect?.kind === 'unknown') ? 'config' : 'network'}`,
@@ -136,12 +133,12 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer`,
-      `It goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
+      `The node goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
     );
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
-  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
+  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to finish trying another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0)
@@ -163,7 +160,7 @@ export function revertedFailure(name: string, subject = 'network'): Judgement {
     code: 'failed',
     message: `${name} is back on its old ${subject}`,
     saysLastWait: true,
-    hint: `Correct the ${subject} of ${name} in the file, and run this again. The nodes after it were not changed.`,
+    hint: `Correct the ${subject} of ${name} in the file, and run this again. Later nodes were not changed.`,
   };
 }
 
@@ -171,7 +168,7 @@ export function revertedFailure(name: string, subject = 'network'): Judgement {
 export function admit(step: NodeStep<RecoveryArguments>, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
-  if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to end the try of another config`);
+  if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to finish trying another config`);
   if (isRepair(step)) return GO;
   const missing = awaitHealthyNode(step, node);
   if (missing?.kind === 'pending') return wait(missing.waitingFor);

@@ -60,7 +60,7 @@ testJudge(moveNode, args, [
   ],
   ['it went back', seen(secure('cp-1', ...OLD, trial(false, 3))), 'failed', 'back on its old network', { before }],
   ['it tries the new one', seen(secure('cp-1', ...NEW, READY, trial(true))), 'pending', 'to keep its new address'],
-  ['somebody else tries a config', seen(secure('cp-1', ...OLD, trial(true, 1, false))), 'pending', 'to end the try'],
+  ['somebody else tries a config', seen(secure('cp-1', ...OLD, trial(true, 1, false))), 'pending', 'to finish trying'],
   ['its pods know the old one', seen(secure('cp-1', ...NEW, registered(NOTED))), 'pending', 'to reboot with its new'],
   ['etcd has its old one', seen(secure('cp-1', ...NEW, registered({ internalIps: [TO] }))), 'pending', 'etcd to know'],
   [

@@ -110,7 +110,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     preconditions: [
       'every control plane is a healthy voter of etcd',
       'nobody else has the new address',
-      'no other config is stored there for its next boot',
+      'the node has no other staged config',
     ],
     facts: factDigests(draft, observed, ['config', 'addresses']),
     waitsFor: planned(draft, after === undefined ? [] : [after]),
@@ -136,12 +136,12 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer`,
-      `If it cannot be reached at ${to}, it goes back to its old address ${TRY_MS / 60_000} minutes after the change.`,
+      `If the node cannot be reached at ${to}, it goes back to its old address ${TRY_MS / 60_000} minutes after the change.`,
     );
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
-  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to end the try of another config`);
+  if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to finish trying another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) return hasChangedConfig(node, before) ? revertedFailure(name) : due(`${name} to move to ${to}`);
@@ -175,7 +175,7 @@ function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | u
   if (etcd?.kind === 'member' && !etcd.self.peerUrls.some((url) => hostOfUrl(url) === to))
     return pending(
       `etcd to know ${node} at ${to}`,
-      'Where the config names `advertisedSubnets` for etcd, the new address must be in one of them.',
+      'If the config sets `advertisedSubnets` for etcd, the new address must be in one of them.',
     );
   return registered.formerPlace === undefined ? undefined : due(`the record of the move to be removed from ${node}`);
 }
@@ -219,6 +219,6 @@ async function refuseTaken(address: string, { reach, signal }: StepContext): Pro
   const state = await reach.portState(address, TALOS_API_PORT, signal);
   if (state !== 'open' && state !== 'refused') return;
   throw new IchorError('refused', `another machine has the address ${address}`, {
-    hint: 'Nothing was changed. Write a free address into the file, or take it from that machine.',
+    hint: 'Nothing was changed. Set a free address in the cluster file, or give the other machine a different address.',
   });
 }

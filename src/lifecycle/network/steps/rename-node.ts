@@ -142,10 +142,11 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
-  if (node?.reached.kind !== 'secure') return pending(`${name} to answer again`, 'Its console shows the progress.');
+  if (node?.reached.kind !== 'secure')
+    return pending(`${name} to answer again`, 'The console of the machine shows the progress.');
   if (valueOf(node.facts.identity)?.hostname !== name)
     return hasRebooted(node, before)
-      ? pending(`${name} to take its new name`, 'It has rebooted. `ichor plan` shows which config it runs.')
+      ? pending(`${name} to take its new name`, 'The node has rebooted. `ichor plan` shows which config it runs.')
       : due(`${name} to reboot with its new name`);
   const registered = valueOf(node.facts.kubernetesNode);
   if (registered?.name !== name) return pending(`Kubernetes to know the Node ${name}`);
@@ -199,7 +200,7 @@ function boundVolumes(
   if (bound.length === 0 || confirmed.has(`orphan:${name}/volumes`)) return undefined;
   return {
     message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
-    hint: `The node is not renamed. Move their data first, or give them up with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
+    hint: `The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
   };
 }
 

@@ -40,7 +40,7 @@ export function planMetaWrites(draft: Draft): void {
     const seen = text === undefined ? undefined : nodeIn(observation, node.name);
     if (text === undefined || seen?.facts.metaNetwork.kind !== 'read' || draft.barred.has(node.name)) continue;
     const [held, { hash, addresses }] = [valueOf(seen.facts.metaNetwork), summaryOf(text)];
-    // A move writes the key itself, and any other change of the network is tried first.
+    // Skip a node whose network is changing: a move writes the META key itself, and other network changes must pass their trial first.
     const isChanging =
       wasPlanned(draft, `move-node/${node.name}`) || networkChanges(seen).length > 0 || triesConfig(seen);
     if (held?.hash === hash || isChanging) continue;

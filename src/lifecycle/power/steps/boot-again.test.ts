@@ -76,5 +76,5 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
 test('the wait for a node that does not come back names the boot entries to take and to avoid', () => {
   const judgement = restartNode.judge(stepOf(restartNode, {}), seen(away('cp-1')));
 
-  expect(judgement).toMatchObject({ hint: expect.stringMatching(/only a Talos version.*Never take .*"Reset"/) });
+  expect(judgement).toMatchObject({ hint: expect.stringMatching(/only a Talos version.*Never choose .*"Reset"/) });
 });

@@ -80,7 +80,7 @@ export const restartNode = bootAgain(
       does: args.drain === false ? ['power-cycle without a drain'] : ['drain', 'reboot'],
     }),
   },
-  // A kexec would not show whether the machine starts by itself after a power cut.
+  // Without a drain, reboot through the firmware: a kexec would not show whether the machine starts by itself after a power cut.
   (node, { args }, context) => sendPower(node, context, { kind: 'reboot', isPowerCycle: args.drain === false }),
 );
 
@@ -93,7 +93,7 @@ export const rollBack = bootAgain(
       does: ['drain', `reboot from ${args.talos} into the previous Talos`],
     }),
   },
-  // The installer of the previous image is unknown.
+  // Record only the Talos version, since the installer of the previous image is unknown.
   (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
   assertRollbackPossible,
 );
@@ -122,7 +122,7 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again${node !== undefined && 'why' in node.reached ? ` (${node.reached.why})` : ''}`,
-      `Its console shows the progress. ${BOOT_MENU}`,
+      `The console of the machine shows the progress. ${BOOT_MENU}`,
     );
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);
@@ -148,7 +148,7 @@ export function captureBootState({ input }: Draft, { spec, seen }: Target): Boot
   const bootId = valueOf(seen.facts.bootId);
   if (bootId === undefined)
     throw new IchorError('failed', `${seen.node} does not report its boot id, which is needed to detect the reboot`, {
-      hint: 'Nothing was changed. Try again when it has finished booting.',
+      hint: 'Nothing was changed. Try again when the node has finished booting.',
     });
   const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const { cni, cordoned } = recoveryArguments(input.cluster, spec, seen);

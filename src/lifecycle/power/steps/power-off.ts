@@ -1,4 +1,4 @@
-/** Cuts a machine's power, or presses its power button. For a node that runs, that is a disruption like any other. */
+/** Cuts a machine's power, or presses its power button. On a running node, this counts as a disruption. */
 import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { askPerson, switchMachine } from '../switch-machine.ts';
@@ -84,7 +84,7 @@ export function failIfAnswersAgain(
   if (args.was !== 'silent' || seen === undefined || !isAnswering(seen)) return undefined;
   return failed(
     `${node} answers again`,
-    'Its power was not touched. Run this again if you still want it.',
+    'The power was not touched. Run this again if you still want to cut it.',
     'world-moved',
   );
 }

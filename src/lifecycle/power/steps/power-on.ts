@@ -29,7 +29,7 @@ export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
   outcome: ({ args }) => ({ does: [`power on by ${args.by}`] }),
   judge: judgeOn,
   action: {
-    // A machine draws power at once, but a meter shows it late.
+    // Allow time for a power meter, which reports the machine's power draw with a delay.
     settleMs: 30_000,
     run: ({ node }, context) =>
       switchMachine(node, context, async ({ control, call, spec }) =>

@@ -39,7 +39,7 @@ export const shutDown = defineStep<ShutdownStep>({
   judge: judgeSilence,
   action: {
     settleMs: 30_000,
-    // A shutdown interrupts everything, even an upgrade that is writing to the disk.
+    // Wait until the node is idle, since a shutdown interrupts everything, even an upgrade that is writing to the disk.
     admit: whenIdle,
     run: onNode(
       async ({ args }, context, node) => {

@@ -22,7 +22,10 @@ export const recoverEtcd = defineStep<RecoverStep>({
   action: { admit: admitBootstrap, run },
 });
 
-/** Talos accepts any upload and any Bootstrap. Only the etcd service says that it cannot restore the database, and it does not try again. */
+/**
+ * Checks the etcd service for a failed restore, which Talos does not retry. The upload and Bootstrap calls succeed even if the database is
+ * unusable.
+ */
 function judge(step: RecoverStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const node = nodeIn(observation, step.node);
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
@@ -41,7 +44,7 @@ async function run(step: RecoverStep, context: StepContext): Promise<ActionOutco
   if (file === undefined) throw new IchorError('internal', 'no saved database was given');
   return bootstrapOnce(step, context, async ({ session, options }) => {
     const look = await file.look();
-    const hint = 'Put it back as it was, then run this again.';
+    const hint = 'Put the original backup file back, then run this again.';
     if (look === undefined) throw new IchorError('not-found', `${file.path} is gone`, { hint });
     if (look.kind === 'unusable') throw new IchorError('invalid-input', `${file.path} ${look.why}`, { hint });
     await session.etcdRecover(file.read(), options);

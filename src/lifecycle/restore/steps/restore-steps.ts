@@ -13,7 +13,7 @@ import { sendPower } from '../../core/step/node-power.ts';
 import { defineStep, done, due, pending, wait, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
 
-/** A member that leaves loses only etcd's directory; a reset would take the node's images and local volumes too. */
+/** Empties a member by making it leave etcd, which deletes only etcd's directory. A reset would also erase the node's images and local volumes. */
 export const emptyEtcd = defineStep<NodeStep>({
   kind: 'empty-etcd',
   scope: 'node',
@@ -38,7 +38,10 @@ export const emptyEtcd = defineStep<NodeStep>({
   },
 });
 
-/** Talos does not raise the revision of restored data, so whatever has watched the API keeps a stale cache, without an error, until it restarts. */
+/**
+ * Reboots a node to clear stale caches after a restore. Talos does not bump the restored revision, so API watchers silently keep their old
+ * cache until they restart.
+ */
 export const rebootWatchers = defineStep<NodeStep>({
   kind: 'reboot-watchers',
   scope: 'node',
@@ -49,7 +52,8 @@ export const rebootWatchers = defineStep<NodeStep>({
   outcome: () => ({ does: ['reboot without a drain'], unavailable: 'the pods of each node, while it reboots' }),
   judge({ node }, observation, before) {
     const seen = nodeIn(observation, node);
-    if (seen?.reached.kind !== 'secure') return pending(`${node} to answer again`, 'Its console shows the progress.');
+    if (seen?.reached.kind !== 'secure')
+      return pending(`${node} to answer again`, 'The console of the machine shows the progress.');
     if (hasRebooted(seen, before)) return done('it has rebooted');
     return (valueOf(seen.facts.bootId) === undefined ? pending : due)(`${node} to reboot`);
   },
@@ -91,7 +95,7 @@ export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
   },
 });
 
-/** A restore keeps the alarms of the snapshot, and under NOSPACE no Node can report. */
+/** Clears a NOSPACE alarm that was restored with the snapshot, since the alarm blocks Node status updates. */
 export const clearRestoredAlarm = defineStep<NodeStep>({
   kind: 'clear-restored-alarm',
   scope: 'node',
@@ -108,7 +112,7 @@ export const clearRestoredAlarm = defineStep<NodeStep>({
   },
 });
 
-/** A backup from before the bootstrap token was rotated makes the old one valid again. */
+/** Deletes old bootstrap tokens, which become valid again if the backup predates their rotation. */
 export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
   kind: 'revoke-old-tokens',
   scope: 'control-planes',

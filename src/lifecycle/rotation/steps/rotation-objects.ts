@@ -28,7 +28,7 @@ function tokenSecret(token: string): ObjectAddress {
   };
 }
 
-/** A kubelet that loses its certificate joins again with the token, so its Secret must exist first. */
+/** Waits for the bootstrap token's Secret, which a kubelet needs to rejoin after it loses its certificate. */
 export const awaitToken = defineTask({
   kind: 'await-bootstrap-token',
   does: 'check that Kubernetes knows the bootstrap token',
@@ -50,7 +50,7 @@ export const awaitToken = defineTask({
   },
 });
 
-/** The old token's Secret never expires, and Talos never removes it. */
+/** Deletes the old token's Secret, which never expires and which Talos never removes. */
 export const removeOldToken = defineTask({
   kind: 'remove-bootstrap-token',
   does: 'delete the Secret of the old bootstrap token',
@@ -66,7 +66,7 @@ export const removeOldToken = defineTask({
   },
 });
 
-/** An empty patch is enough: the API server rewrites any object that is not encrypted with the first key. */
+/** Re-encrypts all Secrets. An empty patch is enough: the API server rewrites any object that is not encrypted with the first key. */
 export const rewriteSecrets = defineTask({
   kind: 'rewrite-secrets',
   does: 'encrypt every Secret with the new key',
@@ -101,7 +101,7 @@ async function secretsUnderOtherKeys(context: StepContext): Promise<number> {
   return verdict.contents.secretKeys.reduce((sum, key) => sum + (key.name === name ? 0 : key.count), 0);
 }
 
-/** client-go reads its token file again every minute. */
+/** Waits for pods to pick up their new tokens. client-go rereads its token file every minute. */
 export const awaitTokensRead = defineTask({
   kind: 'await-tokens-read',
   does: 'wait until pods have read their new tokens',
@@ -146,7 +146,7 @@ function isSameCertificate(one: string, other: string): boolean {
   return splitCertificates(one).join('') === splitCertificates(other).join('');
 }
 
-/** A pod that started before its namespace has the new CA would load the old one again. */
+/** Finds a namespace that still publishes the old CA. A pod restarted there would load the old CA again. */
 async function namespaceWithOldCa(context: StepContext): Promise<string | undefined> {
   const old = decodePem(changeOf(context, 'kubernetes-ca').old.crt ?? '');
   const selection = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: 'metadata.name=kube-root-ca.crt' };
@@ -161,7 +161,10 @@ const EXTENSION_TRUST = {
   name: 'extension-apiserver-authentication',
 };
 
-/** API servers only add to this ConfigMap, so metrics-server and its like would trust an old CA until it expires. */
+/**
+ * Removes the old CA from the extension API servers' ConfigMap. API servers only append to it, so metrics-server and others would trust the
+ * old CA until it expires.
+ */
 export const dropExtensionTrust = defineTask({
   kind: 'drop-extension-trust',
   does: 'take the old CA out of the ConfigMap extension-apiserver-authentication',
@@ -184,7 +187,10 @@ export const dropExtensionTrust = defineTask({
   },
 });
 
-/** A kubelet renews its Lease every 10 s. Its Node stays Ready for 40 s after it has lost the API. */
+/**
+ * Waits until every kubelet has renewed its Lease, which happens every 10 s. Node status is no proof: a Node stays Ready for 40 s after losing
+ * the API.
+ */
 export const awaitKubelets = defineTask({
   kind: 'await-kubelets',
   does: 'check that every kubelet has joined again',

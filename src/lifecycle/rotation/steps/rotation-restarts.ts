@@ -1,4 +1,4 @@
-/** The restarts with which a node takes up a new secret: a reboot into a staged config, or a restart of its kubelet. */
+/** Steps that restart something to apply a new secret: a reboot into a staged config, or a kubelet restart. */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { admit } from '../../config/index.ts';
@@ -70,7 +70,7 @@ function judgeBoot(
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer again`,
-      'It has the new secret staged. If it stays silent, switch it off and on again.',
+      'The node has the new secret staged. If the node does not come back, switch it off and on again.',
     );
   const held = valueOf(node.facts.rotation)?.secrets[id];
   if (held === undefined || !takesChanges(node)) return pending(`${name} to finish booting`);
@@ -82,7 +82,7 @@ function judgeBoot(
   );
 }
 
-/** A kubelet keeps the tokens of its pods in memory. After a restart it requests new ones, and the pods keep running. */
+/** Restarts a kubelet so that it requests new tokens for its pods, since it caches the old ones in memory. The pods keep running. */
 export const renewTokens = defineStep<NodeStep>({
   kind: 'renew-tokens',
   scope: 'node',

@@ -57,7 +57,7 @@ async function tryEverywhere(
 ): Promise<{ readonly seen: string } | { readonly waitingFor: string }> {
   const [trials, title] = [TRIALS[change.name], SECRET_TITLES[change.name]];
   if (trials === undefined)
-    return { seen: `no node has the old ${title} any more; no server takes it as a credential` };
+    return { seen: `no node has the old ${title} any more; no server accepts it as a credential` };
   const planes = controlPlanes(context.cluster).map(({ name }) => name);
   const tried: string[] = [];
   for (const { node, reached } of context.observation.nodes) {

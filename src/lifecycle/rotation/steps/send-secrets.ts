@@ -52,7 +52,7 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
     const held = rotation.value.secrets[id];
     return held === undefined || isAtLeast(args.isStaged ? held.stored : held.running, args.stages[index] ?? 'new');
   });
-  if (!isThere) return due(`${name} to take its new config`);
+  if (!isThere) return due(`${name} to apply its new config`);
   if (args.restarts.length === 0)
     return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
@@ -66,7 +66,10 @@ export function kubeletStart(node: NodeObservation | undefined): number | undefi
   return node && valueOf(node.facts.starts)?.['kubelet'];
 }
 
-/** A rotation's certificate works at every stage, so a node that refuses it will not accept it later either. */
+/**
+ * Judges a node that cannot be reached. A rejected certificate is a permanent failure, since the rotation's certificate is valid at every
+ * stage.
+ */
 export function notReached(node: string, reached: Reached | undefined): Judgement {
   if (reached?.kind === 'foreign') {
     const { message, hint } = refusesBundle(node, reached);
@@ -74,7 +77,7 @@ export function notReached(node: string, reached: Reached | undefined): Judgemen
   }
   return pending(
     `${node} to answer`,
-    `The rotation stops here, so that ${node} is not locked out. Bring it back, or take it out with \`ichor remove\`. Then run the same command again.`,
+    `The rotation stops here, so that ${node} is not locked out. Bring the node back, or remove it with \`ichor remove\`. Then run the same command again.`,
   );
 }
 
@@ -98,7 +101,7 @@ async function send({ args }: SendStep, context: StepContext, node: OpenNode): P
       'refused',
       `${node.name} has another config staged for its next boot, which this step would undo`,
       {
-        hint: `\`ichor reboot ${node.name}\` applies it. Then run the same command again.`,
+        hint: `\`ichor reboot ${node.name}\` applies the staged config. Then run the same command again.`,
       },
     );
   await sendConfig(

@@ -15,7 +15,7 @@ export const adoptInstaller = defineStep<NodeStep<{ installer: string; talos: st
   judge({ node, args }, observation) {
     const seen = nodeIn(observation, node);
     const isRecorded = seen !== undefined && installerState(seen, args.installer)?.from === args.installer;
-    return isRecorded ? done('its Node has the record') : due(`the Node ${node} to have the record`);
+    return isRecorded ? done('the installer is recorded on its Node') : due(`the Node ${node} to record its installer`);
   },
   action: {
     async run({ node, args }, context) {

@@ -44,7 +44,7 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
       cni: cluster.network.cni.kind,
       role: node.role,
     },
-    because: 'it is in its first boot of that version, and may still go back',
+    because: 'the node is booting that version for the first time, and may still roll back',
     facts: factDigests(draft, observed, ['talos']),
     waitingFor: `Talos on ${node.name} to keep ${talos}`,
     estimateMs: ESTIMATES_MS.nodeReady,

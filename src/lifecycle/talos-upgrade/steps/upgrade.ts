@@ -155,7 +155,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
   if (node.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again (${node.reached.why})`,
-      `Its console shows the progress. If the new version does not start, boot the old one by hand. ${BOOT_MENU}`,
+      `The console of the machine shows the progress. If the new version does not start, boot the old one by hand. ${BOOT_MENU}`,
     );
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
@@ -206,7 +206,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
     message: `${step.node} rebooted and still runs ${runsText(node)}, not ${step.args.installer} (${text.join('; ')})`,
     hint:
       step.args.persistentBoot === true
-        ? 'It boots from the network at every start: its boot server may have given it the old version. Run `ichor serve netboot`, which follows the disk; else a step of the upgrade failed, and the console says which.'
+        ? 'The node boots from the network at every start: its boot server may have given it the old version. Run `ichor serve netboot`, which serves the installed version. Otherwise a step of the upgrade failed, and the console says which.'
         : 'Either a step of the upgrade failed and Talos rebooted the old version, or the new boot entry did not start, or the installer is not the one in the file. The console says which. Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.',
   };
 }
@@ -290,7 +290,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   const clearing = await context.clearNode(async () => {
     if (isInstalled) return;
     context.report(`${node.name} runs the installer`);
-    // Talos deletes an unused image after an hour.
+    // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
     await runInstaller(node, await pullInstaller(node, installer));
     context.report(`${node.name} starts ${step.args.talos} with its next boot`);
   });
@@ -306,8 +306,9 @@ async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: Open
 }
 
 /**
- * LifecycleService exists from 1.13 on. It does not pass `machine.install.extraKernelArgs` to the installer, so a node that still has its
- * kernel arguments from there (GRUB, installed before 1.12) would lose them.
+ * True if the upgrade must use MachineService. LifecycleService exists only from Talos 1.13 on, and does not pass
+ * `machine.install.extraKernelArgs` to the installer. A node that relies on that field (GRUB, installed before 1.12) would lose its kernel
+ * arguments.
  */
 async function needsLegacyCall(node: OpenNode): Promise<boolean> {
   if (!isAtLeastMinor(await readTalosVersion(node.session, node.options), '1.13')) return true;
@@ -315,7 +316,7 @@ async function needsLegacyCall(node: OpenNode): Promise<boolean> {
   return documents.some((document) => !isEmpty(valueAt(document, 'machine', 'install', 'extraKernelArgs') ?? []));
 }
 
-/** MachineService.Upgrade pulls once more, asks all members of etcd on a control plane, and reboots by itself. */
+/** Upgrades through MachineService.Upgrade, which pulls the installer again, checks all etcd members on a control plane, and reboots by itself. */
 async function upgradeByLegacyCall(
   step: UpgradeStep,
   context: StepContext,
@@ -363,7 +364,7 @@ async function storeForNextBoot(
     if (changed !== stored) await sendConfig(node, changed, 'staged');
   } catch (reason) {
     if (step.args.places === undefined || !(reason instanceof IchorError) || isTalosError(reason)) throw reason;
-    // The new version may know a setting that this one does not. Then the next round applies it, with another reboot.
+    // The running Talos may reject a setting that the new version supports. The next round then applies the setting, with another reboot.
     report(`${name} gets the changes of its config after the upgrade (${reason.message})`);
     if (needed !== stored) await sendConfig(node, needed, 'staged');
   }
@@ -373,19 +374,19 @@ function outcomeOf(reason: unknown, node: string, installer: string): ActionOutc
   if (!isTalosError(reason)) throw reason;
   const text = reason.message;
   if (isTalosError(reason, 'in-progress', 'not-available-yet')) throw reason;
-  // Another control plane is asking the members of etcd at this moment.
+  // Retry while another control plane holds the upgrade lock to check the etcd members.
   if (/upgrade (mutex|lock)|is locked|locked by another/i.test(text))
     return { kind: 'retry', why: `${node} to get etcd's upgrade lock (${text})` };
   if (/etcd member count|validating etcd|quorum/i.test(text)) {
     throw new IchorError('refused', `${node} refuses to upgrade: ${text}`, {
       cause: reason,
-      hint: 'Talos asks every member of etcd before one goes down. `ichor status` shows them.',
+      hint: 'Talos checks every etcd member before it upgrades a control plane. `ichor status` shows the members.',
     });
   }
   if (isTalosError(reason, 'unimplemented')) {
-    throw new IchorError('unsupported', `${node} does not take this call: ${text}`, {
+    throw new IchorError('unsupported', `${node} does not support this call: ${text}`, {
       cause: reason,
-      hint: `Upgrade it with \`talosctl upgrade --image ${shellWord(installer)}\`, one node at a time.`,
+      hint: `Upgrade with \`talosctl upgrade --image ${shellWord(installer)}\`, one node at a time.`,
     });
   }
   throw reason;

@@ -15,7 +15,7 @@ export function isSettled(seen: NodeObservation): boolean {
   return reached.kind === 'maintenance' || (reached.kind === 'secure' && takesChanges(seen));
 }
 
-/** A machine that is silent may be rebooting from a wipe, or installing for a rebuild that was killed. Nothing is wiped before that is known. */
+/** Waits for an unreachable machine before anything is wiped. It may be rebooting after a wipe, or installing for an interrupted rebuild. */
 export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: boolean }>>({
   kind: 'await-machine',
   scope: 'node',
@@ -45,7 +45,7 @@ export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
   deadlineMs: 60_000,
   describe: () => 'remove the marks of an unfinished rebuild',
   outcome: () => NO_OUTCOME,
-  // The action reads the config of each node back.
+  // A completed call is proof enough, since the action reads each node's config back.
   judge: (step, _observation, _before, accepted = 0) =>
     accepted > 0 ? done('no node has a mark') : due(step.waitingFor),
   action: { run: ({ args }, context) => removeMarks(context, args.nodes).then(() => ({ kind: 'accepted' })) },

@@ -93,7 +93,7 @@ const ENDS = {
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const clearing = step.args.graceful ? await context.clearNode() : undefined;
   if (clearing?.kind === 'retry') return clearing;
-  // The call names disks by their device names, and the node may have rebooted during the drain.
+  // Check that the node has not rebooted during the drain: the request uses device names, which a reboot can change.
   if (
     step.args.disks.length > 0 &&
     (await readBootId(node.session, { ...node.options, isSecure: true })) !== step.args.bootId
@@ -134,8 +134,8 @@ function judge(step: ResetStep, observation: Observation, before?: Observation, 
   return {
     kind: 'failed',
     code: 'unreachable',
-    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and is silent since`,
-    hint: "Its disk may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
+    message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has been silent since`,
+    hint: "The machine may still have its data and the cluster's keys. Switch it on or look at its console, then run this again.",
   };
 }
 
@@ -166,7 +166,7 @@ function whyNotWiped(step: ResetStep, observation: Observation, accepted: number
     kind: 'failed',
     code: 'unreachable',
     message: `it is not known whether ${step.node} was wiped: it did not answer the call, and has rebooted since`,
-    hint: 'Its data may still be there. Run this again to be sure.',
+    hint: 'The data may still be on the node. Run this again to be sure.',
   };
 }
 
@@ -182,7 +182,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
     return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a USB drive');
   return pending(
     `${step.node} to come up in maintenance`,
-    'In maintenance it may have another address: `ichor discover` lists what answers on the network.',
+    'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',
   );
 }
 
@@ -195,7 +195,7 @@ function judgeOff(step: ResetStep, observation: Observation, before?: Observatio
       kind: 'failed',
       code: 'failed',
       message: `${step.node} has rebooted instead of switching off: Talos does that when a wipe fails`,
-      hint: "Its disks may still have its data and the cluster's keys. Its console says what failed. Run this again, or wipe them by hand.",
+      hint: "The machine may still have its data and the cluster's keys. Its console says what failed. Run this again, or wipe the disks by hand.",
     };
   const judgement = judgeSilence(step, observation, before);
   if (judgement.kind !== 'done' || (node !== undefined && isOff(node)) || staysSilent(step, observation))

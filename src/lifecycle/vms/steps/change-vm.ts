@@ -120,7 +120,7 @@ function remainingDifferences({ args }: ChangeStep, { differences }: FoundMachin
   return differences.filter(({ key }) => args.keys.includes(key));
 }
 
-/** A call that Proxmox has accepted without effect is not repeated: each may restart the node. */
+/** Allows only one call. If Proxmox accepted it without effect, the step fails, since each retry may restart the node. */
 function dueOnce({ node, args }: ChangeStep, accepted: number): Judgement {
   if (accepted === 0) return due(`VM ${args.vmid} to get ${args.changes.join(', ')}`);
   return failed(
@@ -138,7 +138,7 @@ function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
   if (node?.reached.kind === 'maintenance')
     return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);
   if (node?.reached.kind !== 'secure')
-    return pending(`${step.node} to answer again`, 'Its console in Proxmox shows the progress.');
+    return pending(`${step.node} to answer again`, 'The VM console in Proxmox shows the progress.');
   return (step.args.isServing ? awaitHealthyNode(step, node) : undefined) ?? inEffect(step);
 }
 
@@ -147,7 +147,7 @@ function admit(step: DisruptiveStep, observation: Observation): Admission {
   return nodeIn(observation, step.node)?.reached.kind === 'secure' ? admitWithVoters(step, observation) : GO;
 }
 
-/** A switch may need 30 s to forward on a port whose link was down. */
+/** How long to wait for the node on its new network. A switch may need 30 s to start forwarding on a port whose link was down. */
 const TRIAL_MS = 90_000;
 const PAUSE_MS = 5_000;
 

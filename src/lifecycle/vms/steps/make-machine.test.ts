@@ -21,7 +21,7 @@ for (const kind of [createVm, startVm]) {
       'its id is taken',
       seen(secure('cp-1', machine({ isOurs: false, isRunning: true }))),
       'failed',
-      'not made by Ichor',
+      'not created by Ichor',
     ],
     ['Proxmox did not tell', seen(secure('cp-1')), 'pending', 'Proxmox to say'],
     ['not looked for', seen(), 'pending', 'not asked yet'],

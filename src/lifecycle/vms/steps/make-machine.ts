@@ -53,14 +53,14 @@ function judge(step: MachineStep, observation: Observation): Judgement {
     return {
       kind: 'failed',
       code: 'refused',
-      message: `the virtual machine ${vmid} on ${where} was not made by Ichor for ${step.node}`,
-      hint: 'It was not touched. Choose another `proxmox.vmid`.',
+      message: `the virtual machine ${vmid} on ${where} was not created by Ichor for ${step.node}`,
+      hint: 'The VM was not changed. Choose another `proxmox.vmid`.',
     };
   if (machine.isRunning) return done(`runs on ${where}`);
   if (machine.lock !== undefined)
     return pending(
       `the virtual machine ${vmid} on ${where} to be unlocked (${machine.lock})`,
-      `If no task is running on it, the lock is left over: check it in Proxmox, and run \`qm unlock ${vmid}\` there.`,
+      `If no task is running on the VM, the lock is stale: check the VM in Proxmox, and run \`qm unlock ${vmid}\` there.`,
     );
   return due(`VM ${vmid} to start`);
 }

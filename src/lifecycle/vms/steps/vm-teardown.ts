@@ -1,5 +1,5 @@
 /**
- * Stops a VM, deletes it, or gives it a new system disk. Each cuts the power without a drain, and works on a VM that is off or silent. Each
+ * Stops a VM, deletes it, or gives the VM a new system disk. Each cuts the power without a drain, and works on a VM that is off or silent. Each
  * reads mark, UUID and disks again just before it acts, and refuses a VM that is not the one of the plan.
  */
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
@@ -39,7 +39,7 @@ export function judgeVm(
   { node, args }: NodeStep<Pick<PlannedVm, 'vmid' | 'uuid'>>,
   observation: Observation,
   judge: (machine: FoundMachine) => Judgement,
-  ifAbsent: Judgement = failed(`VM ${args.vmid} of ${node} does not exist any more`, '`ichor apply` creates it.'),
+  ifAbsent: Judgement = failed(`VM ${args.vmid} of ${node} does not exist any more`, '`ichor apply` creates the VM.'),
 ): Judgement {
   const fact = nodeIn(observation, node)?.facts.virtualMachine;
   if (fact?.kind !== 'read') return pending(`Proxmox to report VM ${args.vmid} (${fact?.why ?? 'not asked yet'})`);
@@ -51,7 +51,7 @@ export function judgeVm(
   if (why === undefined) return judge(machine);
   return failed(
     `VM ${args.vmid} of ${node} has changed since the plan: ${why}`,
-    'Ichor left it as it is. Check it in Proxmox.',
+    'Ichor did not change the VM. Check it in Proxmox.',
     'refused',
   );
 }
@@ -116,7 +116,7 @@ export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { syste
   outcome: ({ args }) => ({ does: ['replace the system disk'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>
     judgeVm(step, observation, ({ vmid, disks, isRunning }) => {
-      // A data disk may get the name of the deleted volume.
+      // Check the role too, since a data disk may reuse the name of the deleted system volume.
       const isOld = disks.some(
         ({ volume, role }) => volume === step.args.system && ['system', 'replaced'].includes(role),
       );

@@ -146,7 +146,7 @@ function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?:
   return awaitRecovery(node, place) ?? judgement;
 }
 
-/** A reset is never sent twice. Talos reboots a node unchanged when a reset fails. */
+/** Judges the step after the reboot, without ever sending a second reset. If a reset fails, Talos reboots the node unchanged. */
 function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waitingFor: string): Judgement {
   const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
   if (volume?.phase !== 'ready' || !mustBeErased(volume, step)) return pending(waitingFor);
@@ -186,7 +186,7 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
   await sendVolumeDocuments(node, context, documentsOf(step));
   throw new IchorError('refused', `${id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`, {
-    hint: `Nothing on it was lost. Remove what uses it from the node (\`kubectl get pods -A -o wide\` shows its pods), then run it again.`,
+    hint: `No data was lost. Remove whatever uses the volume from the node (\`kubectl get pods -A -o wide\` lists the pods), then run this again.`,
   });
 }
 

@@ -28,7 +28,7 @@ function judge(step: VolumeStep, observation: Observation): Judgement {
   if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
   const volume = volumes.value.find(({ id }) => id === step.args.volume);
   if (volume === undefined || volume.phase === 'undeclared')
-    return pending(`${step.node} to know ${step.args.volume}`, 'Its config has no document of that volume.');
+    return pending(`${step.node} to know ${step.args.volume}`, 'The running config does not declare that volume.');
   return judgeVolume(step, volume, volumes.value);
 }
 
@@ -65,7 +65,7 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
   if (other !== undefined)
     return failed(
       `${volume.id} on ${step.node} is ready, but not as declared: ${other.reasons.join('; ')}`,
-      'It would have to be recreated, which loses its data; `ichor plan` shows how.',
+      'The volume would have to be recreated, which loses its data; `ichor plan` shows how.',
     );
   if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
     return pending(`${volume.id} on ${step.node} to be mounted`);
@@ -82,7 +82,7 @@ function isPermanentVolumeError(error: string): boolean {
 
 function remedyOf(error: string): string | undefined {
   if (error.includes('no disks matched selector'))
-    return 'Its selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
+    return 'The disk selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
   if (error.includes('not enough space') || error.includes('wrong format'))
     return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
   if (error.includes('type mismatch') || error.includes('no encryption config'))

@@ -27,7 +27,7 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
     if (seen?.reached.kind === 'secure')
       return failed(
         `${node} has got a config before ${args.volumes.join(', ')} was erased`,
-        `It may run with its old data. \`ichor rebuild --node ${node}\` erases that.`,
+        `The node may be running with its old data. \`ichor rebuild --node ${node}\` erases that data.`,
       );
     const disks = seen && valueOf(seen.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
     if (seen === undefined || disks === undefined || disks.some(({ isUnread }) => isUnread))
