@@ -76,6 +76,16 @@ test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch
   expect(steps[1]?.waitsFor).toContain(steps[0]?.id);
 });
 
+test('a volume of an unknown type is ready on one worker before the next gets it', async () => {
+  const patch = document('UserVolumeConfig', 'name: data, volumeType: future');
+  const text = file('v1.15.0').replaceAll('worker,', `worker, patches: [${patch}],`);
+
+  const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan()).plan;
+
+  const ready = steps.find(({ kind, node }) => kind === 'volume-ready' && node === 'w-1');
+  expect(steps.find(({ id }) => id === 'apply-volumes/w-2')?.waitsFor).toContain(ready?.id);
+});
+
 const AS_FIELD = '{ cluster: { etcd: { extraArgs: { election-timeout: "4321" } } } }';
 const AS_DOCUMENT = document('EtcdMemberConfig', 'extraArgs: { election-timeout: "4321" }');
 

@@ -15,8 +15,15 @@ export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] 
       .flatMap(({ place }) => {
         const first = firstSenders.get(place) ?? step;
         firstSenders.set(place, first);
-        return first.node === step.node ? [] : first.id;
+        return first.node === step.node ? [] : [first.id, ...volumeChecksAfter(first, steps)];
       });
     return firsts.length === 0 ? step : { ...step, waitsFor: [...new Set([...step.waitsFor, ...firsts])] };
   });
+}
+
+/** A node accepts a volume's config before it finds out whether the volume works. Checks that wait for more could form a cycle. */
+function volumeChecksAfter(first: Step, steps: readonly Step[]): readonly string[] {
+  return steps
+    .filter(({ kind, waitsFor }) => kind === 'volume-ready' && waitsFor.join() === first.id)
+    .map(({ id }) => id);
 }
