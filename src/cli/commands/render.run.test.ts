@@ -8,6 +8,7 @@ import { runInProcess, type CommandResult } from '../../../test/support/cli-in-p
 import { generateBundle, renderBundle } from '../../secrets/bundle.ts';
 import { systemRandom } from '../../base/system.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { fileOf } from '../../../test/support/cluster-shape.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-render-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -294,4 +295,15 @@ patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
       machine: { sysctls: { 'vm.max_map_count': '262144', 'vm.swappiness': '10' } },
     },
   ]);
+});
+
+it('redacts a password that a patch has as plain text, also in an unknown kind', async () => {
+  const patch = '{ apiVersion: v1alpha1, kind: FutureConfig, password: hush-hush }';
+  const text = `${fileOf({ controlPlanes: 1, talos: 'v1.15.0' })}secrets: secrets.yaml\npatches: [${patch}]\n`;
+  writeFileSync(join(folder, 'future.yaml'), text);
+
+  const { stdout, stderr } = await ichor('render', '--file', 'future.yaml');
+
+  expect(stdout, stderr).toContain('password: <redacted>');
+  expect(stdout + stderr).not.toContain('hush-hush');
 });

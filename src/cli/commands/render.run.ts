@@ -17,6 +17,7 @@ import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
 import { print, printJson, say } from '../output.ts';
 import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
+import { secretsInPatches } from '../../spec/lint/secrets.ts';
 
 const OTHER_WAY = '`ichor export` writes the configs all the same';
 
@@ -35,7 +36,7 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
       `Wrote ${count} configs to ${flags.to}. They hold the secrets of ${cluster.name}: do not commit them.`,
     );
   }
-  const redactor = createRedactor([...secretValuesOf(bundle), ...secrets]);
+  const redactor = createRedactor([...secretValuesOf(bundle), ...secrets, ...secretsInPatches(cluster.nodes)]);
   const shown: { readonly node: string; readonly config: string }[] = [];
   for await (const { node, config } of rendered)
     shown.push({ node, config: flags.showSecrets ? config : redactor.redact(config) });

@@ -4,8 +4,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
-import type { Feature } from '../model.ts';
-import { isRecord, type PatchDocument } from '../patch-facts.ts';
+import type { Feature, NodeSpec } from '../model.ts';
+import { createPatchReader, isRecord, type PatchDocument } from '../patch-facts.ts';
 import { isReferenceText, secretsByForm } from '../secret-forms.ts';
 import { isSecretKey, isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { parseSecretReference, SECRET_HINT } from '../secret-reference.ts';
@@ -126,6 +126,12 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
   );
 }
 
+/** The values that `secret-in-patch` warns about, for redaction. */
+export function secretsInPatches(nodes: readonly NodeSpec[]): readonly string[] {
+  const documents = new Set(nodes.map(createPatchReader()).flatMap((facts) => facts.documents));
+  return [...documents].flatMap(secretsOfPatch).map(({ text }) => text);
+}
+
 /** Chart values are passed on verbatim, so a plaintext secret is exposed and a reference is never resolved. */
 function checkValues(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
@@ -176,12 +182,13 @@ interface WrittenSecret {
   /** `password`, or "a login under `https_proxy`". */
   readonly what: string;
   readonly path: Path;
+  readonly text: string;
 }
 
 /** Finds secrets in the fields that Talos redacts, and in other likely fields. */
 function secretsOfPatch({ kind, value }: PatchDocument): readonly WrittenSecret[] {
   const ofTalos = secretFieldsIn(kind, value).flatMap(({ path, text }) =>
-    isReferenceText(text) ? [] : [{ what: `\`${path.at(-1)}\``, path }],
+    isReferenceText(text) ? [] : [{ what: `\`${path.at(-1)}\``, path, text }],
   );
   const places = new Set(ofTalos.map(({ path }) => path.join('\0')));
   return [...ofTalos, ...secretsIn(value, []).filter(({ path }) => !places.has(path.join('\0')))];
@@ -194,9 +201,9 @@ function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   const text = String(value);
   const key = path.findLast((step) => typeof step === 'string') ?? '';
   const isNamedSo = key === path.at(-1) && (isSecretWord(key) || (path.includes('env') && isSecretVariable(key)));
-  if (isNamedSo) return [{ what: `\`${key}\``, path }];
+  if (isNamedSo) return [{ what: `\`${key}\``, path, text }];
   const [, name = '', assigned = ''] = (path.includes('environment') && /^(\w+)=(.+)$/s.exec(text)) || [];
-  if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path }];
+  if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path, text: assigned }];
   const [secret] = secretsByForm(text);
-  return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path }];
+  return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path, text }];
 }
