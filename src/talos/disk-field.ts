@@ -9,5 +9,5 @@ export function diskSizeExpression(text: string): string | undefined {
   const match = /^\s*(==|>=|<=|>|<)?\s*(\d+)\s*([KMGTP]i?B|B)?\s*$/.exec(text);
   if (match === null) return undefined;
   const [, operator = '==', number = '0', unit = 'B'] = match;
-  return `disk.size ${operator} ${number}u${unit === 'B' ? '' : ` * ${unit}`}`;
+  return `disk.size ${operator} ${number}u${unit === 'B' ? '' : ` * ${unit === 'KB' ? 'kB' : unit}`}`;
 }

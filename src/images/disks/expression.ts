@@ -1,6 +1,6 @@
 /**
  * Talos' CEL expressions over a disk, evaluated by @bufbuild/cel in the environment that Talos gives them (`pkg/machinery/cel/celenv`:
- * `disk`, `system_disk`, KB to PB and KiB to PiB as unsigned numbers, `glob`). An uncertain result is an error, never a guess.
+ * `disk`, `system_disk`, kB to PB and KiB to PiB as unsigned numbers, `glob`). An uncertain result is an error, never a guess.
  */
 import { CelScalar, celEnv, celFunc, celUint, isCelError, parse, plan } from '@bufbuild/cel';
 import { strings } from '@bufbuild/cel/ext';
@@ -114,7 +114,7 @@ function diskValue(disk: DiskFacts): CelInput {
 
 const UNITS: Bindings = Object.fromEntries(
   ['K', 'M', 'G', 'T', 'P'].flatMap((prefix, index) => [
-    [`${prefix}B`, celUint(1000n ** BigInt(index + 1))] as const,
+    [prefix === 'K' ? 'kB' : `${prefix}B`, celUint(1000n ** BigInt(index + 1))] as const,
     [`${prefix}iB`, celUint(1024n ** BigInt(index + 1))] as const,
   ]),
 );

@@ -353,6 +353,8 @@ test('an install disk that is given by a link is selected by the links of the di
 });
 
 test.each([
+  ['{ serial: S1 }, disk: /dev/sda', 'disk.serial == "S1"'],
+  ['{ size: ">= 900KB" }', 'disk.size >= 900u * kB'],
   ['{ model: "WD*" }', 'glob("WD*", disk.model)'],
   ['{ model: "CT1000 [OEM]?" }', 'disk.model == "CT1000 [OEM]?"'],
   ['{ type: ssd, busPath: "/pci0000:00/*" }', '!disk.rotational && glob("/pci0000:00/*", disk.bus_path)'],

@@ -161,8 +161,12 @@ function installation({ plain }: FoundField): RuleOutcome {
   const notices: string[] = [];
   if (listOf(extraKernelArgs).length > 0)
     notices.push('extraKernelArgs is dropped: from 1.14 on, kernel arguments are part of the image (schematic)');
+  // Talos ignores `disk` if there is a selector.
+  const hasSelector = Object.keys(recordOf(diskSelector)).length > 0;
   const match =
-    typeof disk === 'string' && disk !== '' ? diskPathExpression(disk) : selectorExpression(recordOf(diskSelector));
+    !hasSelector && typeof disk === 'string' && disk !== ''
+      ? diskPathExpression(disk)
+      : selectorExpression(recordOf(diskSelector));
   if (match === undefined) {
     return {
       targets: [],
