@@ -17,7 +17,7 @@ import type { Host } from '../environment/host.ts';
 export interface KeptFile {
   readonly cluster: Cluster;
   /** The world file of a simulation. Simulated Secrets are saved separately, so that they do not replace real ones. */
-  readonly simulated?: string | undefined;
+  readonly simulated: string | undefined;
   /** Defaults to the recipients in `.sops.yaml`, then to those of the secrets bundle. */
   readonly recipients?: readonly string[];
 }

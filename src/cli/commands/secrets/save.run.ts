@@ -28,7 +28,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     const items = await lifecycle.keptSecrets(this.signal);
     const file = await writeKeptSecrets(
       this,
-      { cluster, ...(flags.age === undefined ? {} : { recipients: flags.age }) },
+      { cluster, simulated: surroundings.simulated, ...(flags.age === undefined ? {} : { recipients: flags.age }) },
       items,
     );
     const names = items.flatMap(({ kind, metadata }) =>
