@@ -35,7 +35,7 @@ export async function readCheckout(folder: string): Promise<GitFiles> {
       const place = path === '' ? entry.name : `${path}/${entry.name}`;
       if (entry.isDirectory() && entry.name !== '.git' && entry.name !== 'node_modules') await read(place);
       // Links are left out: they may lead out of the repository.
-      if (!entry.isFile() || !/\.(?:ya?ml|json)$/.test(entry.name)) continue;
+      if (!entry.isFile() || !/\.(?:ya?ml|json)$|^Chart\.lock$/.test(entry.name)) continue;
       const at = join(folder, place);
       if ((await stat(at)).size <= LARGEST_FILE) files.set(place, await readFile(at, 'utf8'));
     }
