@@ -43,9 +43,6 @@ function projectNotes(project: Project): readonly ImportNote[] {
         'Ichor uses the standard Image Factory API, so only the address is kept',
       );
   }
-  const endpoint = asText(project.values['endpoint']) ?? '';
-  if (!/:\d+\/?$/.test(endpoint))
-    add('endpoint', 'changed', endpoint, 'the port is written out: 443, which is what an https URL without one means');
   return notes;
 }
 
