@@ -43,3 +43,8 @@ export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Re
   }
   return groups;
 }
+
+/** Replaces a node's name where it is a word of its own, so that the node `a` leaves "ready" alone. */
+export function replaceNodeName(text: string, name: string, replacement: string): string {
+  return text.replaceAll(/[\w-]+(?:\.[\w-]+)*/g, (word) => (word === name ? replacement : word));
+}

@@ -1,5 +1,5 @@
 /** Summarises a plan as a headline, plus one row per group of nodes with the same outcome. */
-import { groupBy } from '../../base/node-names.ts';
+import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
 import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
@@ -100,7 +100,7 @@ function clusterRows(scene: PlanViewInput): readonly OutcomeRow[] {
 function waitRows(scene: PlanViewInput): readonly OutcomeRow[] {
   const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
-    `wait for ${node === undefined ? waitingFor : waitingFor.replaceAll(node, 'NODE')}`;
+    `wait for ${node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'NODE')}`;
   return [...groupBy(last, textOf)].map(([text, steps]) => {
     const names = steps.map(({ node }) => node ?? 'cluster');
     return {

@@ -1,5 +1,5 @@
 /** Builds the progress board: one row per node, with its activity and elapsed time. */
-import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { groupBy, nodeNames, replaceNodeName } from '../../base/node-names.ts';
 import { outcomeOf } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
 import { CLUSTER_ROW, type Progress, type StepProgress } from './progress.ts';
@@ -33,11 +33,7 @@ export function boardRows(progress: Progress, now: number): readonly BoardRow[] 
 
 /** Merges rows that differ only in the node name, keeping the longest elapsed time. */
 export function mergeSimilarRows(rows: readonly BoardRow[]): readonly BoardRow[] {
-  const general = ({ names: [name = ''], text }: BoardRow): string =>
-    text
-      .split(' ')
-      .map((word) => (word.replace(/[,:;]$/, '') === name ? word.replace(name, 'NODE') : word))
-      .join(' ');
+  const general = ({ names: [name = ''], text }: BoardRow): string => replaceNodeName(text, name, 'NODE');
   return [...groupBy(rows, (row) => `${row.state} ${general(row)}`).values()].map((group) => {
     const [first] = group;
     if (group.length === 1) return first;
