@@ -32,6 +32,7 @@ import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 import { bootingImage } from '../record-installer.ts';
 import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
+import { isCustomInstaller } from '../../../images/same-installer.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -122,6 +123,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
       ? ['drain', 'reboot into the image that is already installed']
       : ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
     settings: [
+      ...(unnamed.length === 0 && isCustomInstaller(args.installer) ? [`use the installer ${args.installer}`] : []),
       ...image,
       ...unnamed,
       ...[...args.needs, ...(args.afterBoot ?? [])].map((name) => `add the config for ${name}`),
