@@ -349,3 +349,11 @@ test('Cilium that Ichor has installed is imported with an empty plan', async () 
 
   expect((await imported(before)).cni).toMatchObject(ciliumKeys(IPAM, { version: '1.20.0' }));
 });
+
+test('a rebuild warns of values with which Cilium cannot be installed into a new cluster', async () => {
+  const cni = 'cni: { cilium: { values: { operator: { prometheus: { serviceMonitor: { enabled: true } } } } } }';
+
+  const warnings = await rebuildWarnings(await clusterWith([], FILE.replace('cni: none', cni)));
+
+  expect(warnings['rebuild-without-cni']).toContain('operator.prometheus.serviceMonitor.enabled');
+});

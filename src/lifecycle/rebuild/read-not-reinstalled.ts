@@ -7,6 +7,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { RunParts } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
 
 const CNI_NAMES = ['cilium', 'calico', 'flannel', 'antrea', 'kube-ovn', 'kube-router', 'weave'];
 
@@ -28,7 +29,14 @@ export async function readNotReinstalled(
   const { cni } = cluster.network;
   const hasNetwork =
     cni.kind !== 'none' || cni.install !== undefined || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
+  const install = cni.kind === 'none' ? cni.install : undefined;
+  const needingCrds = install?.product === 'cilium' ? valuesNeedingCrds(install.values ?? {}, manifests) : [];
   const findings: readonly (Finding | false)[] = [
+    needingCrds.length > 0 && {
+      ...byRule('rebuild-without-cni'),
+      message: `the new cluster will have no pod network: Cilium's chart fails without the CRDs for ${needingCrds.join(', ')}`,
+      hint: "Remove these values before the rebuild, or add the CRDs to Talos' `extraManifests`.",
+    },
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),
       message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
