@@ -90,12 +90,12 @@ export function manifestOf(document: FeatureDocument): readonly Manifest[] {
     : [];
 }
 
-interface Places {
+interface ProofTargets {
   readonly image: string;
   readonly nodes: readonly string[];
 }
 
-function proofOf(name: string, proof: FeatureProof, { image, nodes }: Places): RecipeProof {
+function proofOf(name: string, proof: FeatureProof, { image, nodes }: ProofTargets): RecipeProof {
   const { what } = proof;
   if ('plural' in proof) {
     const { apiVersion, plural } = proof;

@@ -15,7 +15,7 @@ import { findReleased, isOwnObject, type AddonObject, type LiveAddon } from './l
 import { extraObjects, isMissing, readersOf } from './observe.ts';
 import { immutableChanges, immutableText, lostEdits, refuseEdits, refuseForeignObjects } from './obstacles.ts';
 import type { Recipe } from './recipe.ts';
-import { chartOrder, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
+import { buildChartRequest, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
 import { secretManifest, secretToApply } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
 
@@ -81,10 +81,10 @@ function unchanged({ inventory }: LiveAddon): Core {
 
 async function coreOf(run: Installation): Promise<Core> {
   const { recipe, addon, session, signal } = run;
-  const order = chartOrder(recipe, addon);
+  const order = buildChartRequest(recipe, addon);
   const removeRelease: Core['removeRelease'] = async (place) => void (await uninstallRelease(place, run));
   if (order !== undefined)
-    return { removeRelease, ...(await (needsHelm(order, run) ? upgraded(order, run) : repaired(run))) };
+    return { removeRelease, ...(await (needsHelm(order, run) ? prepareUpgrade(order, run) : prepareRepair(run))) };
   const isSound = addon.inventory?.digest === run.recipeDigest && !addon.plain.some(isMissing);
   if (isSound && !run.overwrites && !run.adopts) return unchanged(addon);
   const { objects } = await run.render();
@@ -108,15 +108,15 @@ function needsHelm(order: ChartRequest, run: Installation): boolean {
   if (addon.inventory?.digest === run.recipeDigest) return false;
   // Compare digests, because Helm's record does not reveal a changed local chart, version range or null value.
   const recorded = addon.release.secret.metadata.labels?.[RECORD_FIELDS.digest];
-  return recorded === undefined ? isLocalChart(order) : recorded !== orderDigest(order, run);
+  return recorded === undefined ? isLocalChart(order) : recorded !== chartRequestDigest(order, run);
 }
 
 /** A mirror of the same chart has the same digest. */
-function orderDigest({ chart, version, values }: ChartRequest, { recipe, digest }: Installation): string {
+function chartRequestDigest({ chart, version, values }: ChartRequest, { recipe, digest }: Installation): string {
   return digest(JSON.stringify([chart.split('/').at(-1), version, values, recipe.contents]));
 }
 
-async function upgraded(order: ChartRequest, run: Installation): Promise<Core> {
+async function prepareUpgrade(order: ChartRequest, run: Installation): Promise<Core> {
   const { recipe, addon, adopts } = run;
   const preview = await run.render();
   for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))
@@ -127,7 +127,7 @@ async function upgraded(order: ChartRequest, run: Installation): Promise<Core> {
   await refuseImmutable(objects, run);
   const upgrade = {
     order,
-    digest: orderDigest(order, run),
+    digest: chartRequestDigest(order, run),
     objects,
     running: addon.release,
     former: addon.released,
@@ -140,7 +140,7 @@ async function upgraded(order: ChartRequest, run: Installation): Promise<Core> {
   };
 }
 
-async function repaired(run: Installation): Promise<Core> {
+async function prepareRepair(run: Installation): Promise<Core> {
   const { addon } = run;
   const { release, released, plain } = addon;
   const isCrd = ({ kind }: { readonly kind: string }): boolean => kind === 'CustomResourceDefinition';

@@ -9,7 +9,7 @@ import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { Kinds } from '../kubernetes/addons/kinds.ts';
 import { referenceOf } from '../kubernetes/addons/manifests.ts';
 import { listWorkloads, type AddonPreview } from '../kubernetes/addons/observe.ts';
-import { removeAddon, type RemovalOutcome, type RemovalWants } from '../kubernetes/addons/remove.ts';
+import { removeAddon, type RemovalOutcome, type AddonRemovalOptions } from '../kubernetes/addons/remove.ts';
 import { baselineOf, hasNewConfig, rollsOut } from '../kubernetes/addons/stale-pods.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
@@ -22,7 +22,7 @@ import { readersOf, staleReaders } from './observe.ts';
 import { immutableChanges } from './obstacles.ts';
 import { readPlainManifests } from './plain-manifests.ts';
 import type { Recipe } from './recipe.ts';
-import { chartOrder, wantedVersion } from './release-changes.ts';
+import { buildChartRequest, wantedVersion } from './release-changes.ts';
 import type { AddonSources } from './sources.ts';
 import { isSync, syncNow } from './sync-now.ts';
 
@@ -60,7 +60,7 @@ export class AddonInstaller {
     const { helm } = this.sources;
     const signal = timeoutSignal(PREVIEW_MS, parent);
     try {
-      const order = chartOrder(recipe, addon);
+      const order = buildChartRequest(recipe, addon);
       const { objects } = await this.#render(recipe, addon, { helm, session, signal });
       const found = await findReleased(
         new Kinds(session.objects),
@@ -123,7 +123,7 @@ export class AddonInstaller {
 
   async remove(
     name: string,
-    wants: Pick<RemovalWants, 'provisioner' | 'announcement'>,
+    wants: Pick<AddonRemovalOptions, 'provisioner' | 'announcement'>,
     call: AddonCall,
   ): Promise<RemovalOutcome> {
     const run = await this.#begin(call);
@@ -172,7 +172,7 @@ export class AddonInstaller {
   ): Promise<ChartPreview> {
     const { source } = recipe;
     const version = wantedVersion(recipe, addon.version);
-    const order = chartOrder(recipe, addon);
+    const order = buildChartRequest(recipe, addon);
     const key = JSON.stringify([order ?? source, version]);
     const rendered =
       this.#rendered.get(key) ??

@@ -73,7 +73,7 @@ function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
 }
 
 /** The add-on as declared in the GitOps repository, without Ichor's additions. */
-export function heldRecipe({ name, product, title }: Recipe, { version, source }: GitChart): Recipe {
+export function recipeFromGit({ name, product, title }: Recipe, { version, source }: GitChart): Recipe {
   return { name, product, title, ...(version === undefined ? {} : { version }), source, objects: [] };
 }
 

@@ -21,7 +21,7 @@ export function isOtherVersion(one = '', other = ''): boolean {
 }
 
 /** Undefined for plain manifests. An adopted release of the same chart keeps its name. */
-export function chartOrder(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
+export function buildChartRequest(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
   if (recipe.source.kind !== 'chart') return undefined;
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
@@ -33,7 +33,7 @@ export function chartOrder(recipe: Recipe, { release, version: running }: LiveAd
 /** Differences between the release and the recipe that require a Helm run, apart from the version. */
 export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly string[] {
   const { release, latest } = addon;
-  const order = chartOrder(recipe, addon);
+  const order = buildChartRequest(recipe, addon);
   if (order === undefined || recipe.source.kind !== 'chart') return [];
   if (release?.name !== order.release || latest === undefined) return [`create the Helm release ${order.release}`];
   const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));

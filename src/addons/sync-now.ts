@@ -8,7 +8,7 @@ const FLUX_REQUEST = 'reconcile.fluxcd.io/requestedAt';
 const ARGO_REQUEST = 'argocd.argoproj.io/refresh';
 /** Sources come before the objects that depend on them. */
 const KINDS = ['GitRepository', 'Kustomization', 'Application'];
-const PATIENCE_MS = 60_000;
+const SYNC_TIMEOUT_MS = 60_000;
 
 export function isSync({ kind }: { readonly kind: string }): boolean {
   return KINDS.includes(kind);
@@ -21,7 +21,7 @@ export async function syncNow(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const deadline = monotonic(clock) + PATIENCE_MS;
+  const deadline = monotonic(clock) + SYNC_TIMEOUT_MS;
   const mark = new Date(clock.now()).toISOString();
   for (const { address, live } of KINDS.flatMap((kind) => objects.filter(({ reference }) => reference.kind === kind))) {
     if (address === undefined || live === undefined || map(live, 'spec')['suspend'] === true) continue;

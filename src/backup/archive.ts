@@ -27,7 +27,7 @@ export interface Archive {
   readonly files: readonly ProjectFile[];
 }
 
-export interface Packing {
+export interface PackOptions {
   readonly cluster: string;
   readonly takenAt: number;
   readonly project: Project;
@@ -42,14 +42,17 @@ const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json']
 export const MAX_PROJECT_BYTES: number = 256 * 2 ** 20;
 
 /** Streams the tar file. Throws before the end if the snapshot is incomplete or damaged. */
-export async function* packArchive(snapshot: AsyncIterable<Uint8Array>, packing: Packing): AsyncGenerator<Uint8Array> {
+export async function* packArchive(
+  snapshot: AsyncIterable<Uint8Array>,
+  packing: PackOptions,
+): AsyncGenerator<Uint8Array> {
   const { readable, controller } = createTarPacker();
   const source = snapshot instanceof VerifiedSnapshot ? snapshot : new VerifiedSnapshot(snapshot, 'file');
   fill(controller, source, packing).catch((reason: unknown) => controller.error(reason));
   yield* readable;
 }
 
-async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing: Packing): Promise<void> {
+async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing: PackOptions): Promise<void> {
   const { cluster, takenAt, project } = packing;
   const add = async (name: string, size: number, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> => {
     const writer = tar.add({ name, size, mode: 0o600, mtime: new Date(takenAt) }).getWriter();

@@ -47,13 +47,13 @@ export interface DatabaseKeys {
   readonly identities: () => Promise<Identities>;
 }
 
-export interface Reading extends Pick<DatabaseKeys, 'identities'> {
+export interface DatabaseReadOptions extends Pick<DatabaseKeys, 'identities'> {
   readonly path?: string;
   readonly countsObjects?: boolean;
   readonly signal?: AbortSignal;
 }
 
-export function openStoredDatabase(place: BackupPlace, name: string, reading: Reading): StoredDatabase {
+export function openStoredDatabase(place: BackupPlace, name: string, reading: DatabaseReadOptions): StoredDatabase {
   const { path = place.locate(name), identities, signal } = reading;
   let known: { readonly version: string; readonly look: DatabaseInspection } | undefined;
   async function* read(onEnd: (layers: Layers) => void = () => {}): AsyncGenerator<Uint8Array> {
@@ -104,7 +104,7 @@ export function createDatabaseFile(path: string, absolutePath: string, keys: Dat
 }
 
 /** Rejects unless the file exists and is intact. */
-export async function requireWhole(file: StoredDatabase): Promise<WholeDatabase> {
+export async function requireIntactDatabase(file: StoredDatabase): Promise<WholeDatabase> {
   const look = await file.look();
   if (look?.kind === 'whole') return look;
   const hint = 'Nothing was changed. `ichor backup list` shows the backups of the cluster.';

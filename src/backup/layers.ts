@@ -11,7 +11,7 @@ export interface Layers {
   readonly archive: Archive | undefined;
 }
 
-export interface Opening {
+export interface ExtractOptions {
   readonly location: string;
   /** Called only for an encrypted file. */
   readonly identities: () => Promise<Identities>;
@@ -27,7 +27,7 @@ const ZSTD_PIECE_BYTES = 1024;
 /** Yields the snapshot's bytes. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` if decryption fails. */
 export async function* extractSnapshot(
   stored: AsyncIterable<Uint8Array>,
-  opening: Opening,
+  opening: ExtractOptions,
 ): AsyncGenerator<Uint8Array> {
   const { location, identities, onEnd } = opening;
   let layer = await peek(stored, HEAD_BYTES);

@@ -32,7 +32,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
   let revision = 0;
   for (let visit = visits.pop(); visit !== undefined; visit = visits.pop()) {
     const { at, bucket, low, high } = visit;
-    const page = typeof at === 'number' ? take(index, used, at) : at;
+    const page = typeof at === 'number' ? claimPage(index, used, at) : at;
     if (typeof page === 'string') return damaged(page);
     const place = typeof at === 'number' ? `page ${at}` : 'a bucket';
     if (page.kind !== 'leaf' && page.kind !== 'branch') return damaged(`${place} is not part of a bucket`);
@@ -56,7 +56,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
 }
 
 /** Marks the page as used and returns it, or returns an error message. */
-function take(index: PageIndex, used: Uint8Array, id: number): Page | string {
+function claimPage(index: PageIndex, used: Uint8Array, id: number): Page | string {
   const page = index.get(id);
   if (page === undefined) return `page ${id} is missing or malformed`;
   if (used.subarray(id, id + page.span).includes(1)) return `page ${id} is used twice`;
@@ -68,7 +68,7 @@ function take(index: PageIndex, used: Uint8Array, id: number): Page | string {
 function checkFreeList(index: PageIndex, used: Uint8Array): string | undefined {
   const { freeList } = index.meta;
   if (freeList === undefined) return undefined;
-  const page = take(index, used, freeList);
+  const page = claimPage(index, used, freeList);
   if (typeof page === 'string') return page;
   if (page.kind !== 'free-list') return `page ${freeList} is not the list of free pages`;
   for (const id of page.ids) {

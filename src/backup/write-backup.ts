@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 import { encryptAgeStream } from '../secrets/age.ts';
-import { packArchive, type Packing } from './archive.ts';
+import { packArchive, type PackOptions } from './archive.ts';
 import type { BackupManifest } from './manifest.ts';
 import { markerName, markMissingKey, removeBackup } from './missing-key.ts';
 import type { BackupPlace } from './places/port.ts';
 
-export interface BackupSettings extends Pick<Packing, 'cluster' | 'project' | 'findMissingKey'> {
+export interface BackupSettings extends Pick<PackOptions, 'cluster' | 'project' | 'findMissingKey'> {
   readonly place: BackupPlace;
   /** Milliseconds since the epoch. */
   readonly now: number;

@@ -1,7 +1,7 @@
 /** Byte sizes in messages. */
 
 /** Decimal and binary side by side: `2000.4 GB (1863.0 GiB)`. */
-export function bothUnits(bytes: bigint): string {
+export function decimalAndBinarySize(bytes: bigint): string {
   return `${tenths(bytes, 10n ** 9n)} GB (${tenths(bytes, 2n ** 30n)} GiB)`;
 }
 

@@ -101,7 +101,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
     if (codeOf(reason) === 'ENOENT') return undefined;
     throw reason;
   }
-  const value = parsed(text);
+  const value = tryParseJson(text);
   refuseNewerFormat(value, path, 1);
   if (isEntry(value)) return value;
   // Download locks written by earlier versions contain only the process id.
@@ -137,7 +137,7 @@ function isSame(left: Entry | undefined, right: Entry): boolean {
 }
 
 /** Returns undefined for invalid JSON, such as the empty file that a power cut may leave. */
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -11,16 +11,16 @@ export function isFileError(reason: unknown): reason is Error & { readonly code:
     'syscall' in reason &&
     'code' in reason &&
     typeof reason.code === 'string' &&
-    Object.hasOwn(FILE_TROUBLES, reason.code)
+    Object.hasOwn(FILE_ERROR_MESSAGES, reason.code)
   );
 }
 
 /** The reason to print after a path: `there is no such file or folder`. */
 export function describeFileError(reason: unknown): string {
-  return isFileError(reason) ? (FILE_TROUBLES[reason.code] ?? reason.message) : messageOf(reason);
+  return isFileError(reason) ? (FILE_ERROR_MESSAGES[reason.code] ?? reason.message) : messageOf(reason);
 }
 
-const FILE_TROUBLES: Readonly<Record<string, string>> = {
+const FILE_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file or folder',
   EISDIR: 'this is a folder',
   ENOTDIR: 'a part of this path is a file, not a folder',

@@ -5,7 +5,7 @@ import { IchorError, type SourcePosition } from './errors.ts';
 const MAX_DEPTH = 200;
 
 export function parseJsonFile(text: string, file: string, hint: string): unknown {
-  const mistake = firstMistake(text);
+  const mistake = firstSyntaxError(text);
   if (mistake === undefined) return JSON.parse(text);
   throw new IchorError('invalid-input', `${file} is not JSON: ${mistake.what}`, {
     hint,
@@ -21,7 +21,7 @@ interface Mistake {
 type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma' | 'end';
 
 /** Finds the first syntax error. `JSON.parse` gives no position for some errors, and quotes the text for others. */
-function firstMistake(text: string): Mistake | undefined {
+function firstSyntaxError(text: string): Mistake | undefined {
   const token = /[ \t\r\n]*(?:([[\]{}:,]|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|")|$)/y;
   const open: string[] = [];
   let expected: Expected = 'value';
@@ -39,7 +39,7 @@ function firstMistake(text: string): Mistake | undefined {
         ? { offset: previous, what: 'a comma too many' }
         : { offset, what: `expected ${NAMES[expected]}` };
     if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} deep` };
-    at = word === '"' ? endOfText(text, offset) : offset + word.length;
+    at = word === '"' ? endOfString(text, offset) : offset + word.length;
     if (at < 0) return { offset, what: 'this string is not closed, or contains a line break or an invalid escape' };
     [expected, previous] = [next, offset];
   }
@@ -72,7 +72,7 @@ function nextState(expected: Expected, word: string, open: string[]): Expected |
 }
 
 /** The offset after the closing quote, or -1. */
-function endOfText(text: string, start: number): number {
+function endOfString(text: string, start: number): number {
   for (let at = start + 1; at < text.length; at += 1) {
     const character = text.charAt(at);
     if (character === '"') return at + 1;

@@ -1,23 +1,23 @@
 /** Formats lists of node names compactly. */
 
 /** The minimum number of names for a range. */
-const FEW = 3;
+const MIN_RANGE_LENGTH = 3;
 const SHORT_LIST = 22;
-const MOST_WORDS = 6;
+const MAX_WORDS = 6;
 
 /**
  * Returns `cp-2 cp-3 cp-1`, `w-[1-40,42]`, or `all 5 nodes` if the count equals `total`. A short list keeps its order, which may be the
  * rollout order.
  */
 export function nodeNames(names: readonly string[], total?: number): string {
-  if (names.length === total && total > FEW) return `all ${total} nodes`;
+  if (names.length === total && total > MIN_RANGE_LENGTH) return `all ${total} nodes`;
   const plain = names.join(' ');
   if (plain.length <= SHORT_LIST) return plain;
   const words = [...groupBy(names, (name) => NUMBERED.exec(name)?.[1] ?? `${name} `)].flatMap(([prefix, group]) =>
-    group.length < FEW ? group : `${prefix}[${ranges(group.map((name) => name.slice(prefix.length)))}]`,
+    group.length < MIN_RANGE_LENGTH ? group : `${prefix}[${ranges(group.map((name) => name.slice(prefix.length)))}]`,
   );
-  if (words.length <= MOST_WORDS) return words.join(' ');
-  return `${names.slice(0, FEW).join(' ')} and ${names.length - FEW} more`;
+  if (words.length <= MAX_WORDS) return words.join(' ');
+  return `${names.slice(0, MIN_RANGE_LENGTH).join(' ')} and ${names.length - MIN_RANGE_LENGTH} more`;
 }
 
 const NUMBERED = /^(.*\D)\d{1,9}$/;

@@ -46,7 +46,7 @@ export function networkDialer(
   };
 }
 
-interface RouteParts {
+interface RouteDependencies {
   readonly env: Environment;
   readonly clock: Clock;
   readonly direct: typeof connectDirectly;
@@ -54,7 +54,7 @@ interface RouteParts {
 }
 
 class Routes implements ProxyRoutes {
-  readonly #parts: RouteParts;
+  readonly #parts: RouteDependencies;
   /**
    * Networks in which a host has answered directly. They bypass the proxy, which would otherwise be asked for every scanned address and every
    * rebooting node.
@@ -63,7 +63,7 @@ class Routes implements ProxyRoutes {
   /** The proxy's URL, by address. */
   readonly #tunnelled = new Map<string, string>();
 
-  constructor(parts: RouteParts) {
+  constructor(parts: RouteDependencies) {
     this.#parts = parts;
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { proxiesOf } from './proxy.ts';
+import { createProxySelector } from './proxy.ts';
 
 test.each([
   ['', 'https://factory.example', true],
@@ -21,7 +21,7 @@ test.each([
   ['fd00::/8', 'https://[fd00::1]:6443', false],
   ['[fd00::1]:6443', 'https://[fd00:0::1]:6443', false],
 ])('with NO_PROXY=%s, %s goes through the proxy: %s', (NO_PROXY, address, isProxied) => {
-  const proxy = proxiesOf({ HTTPS_PROXY: 'proxy.example:3128', NO_PROXY })(new URL(address));
+  const proxy = createProxySelector({ HTTPS_PROXY: 'proxy.example:3128', NO_PROXY })(new URL(address));
 
   expect(proxy).toEqual(isProxied ? { origin: 'http://proxy.example:3128' } : undefined);
 });
@@ -29,15 +29,15 @@ test.each([
 test('each scheme has its variable, in either case', () => {
   const [secure, plain] = [new URL('https://a.example'), new URL('http://a.example')];
 
-  expect(proxiesOf({ https_proxy: 'https://p' })(secure)).toEqual({ origin: 'https://p' });
-  expect(proxiesOf({ HTTPS_PROXY: 'p' })(plain)).toBeUndefined();
-  expect(proxiesOf({ HTTPS_PROXY: 'socks5://p' })(secure)).toBeUndefined();
-  expect(proxiesOf({ HTTP_PROXY: 'p' })(secure)).toBeUndefined();
-  expect(proxiesOf({ http_proxy: 'p', no_proxy: 'b.example' })(plain)).toEqual({ origin: 'http://p' });
+  expect(createProxySelector({ https_proxy: 'https://p' })(secure)).toEqual({ origin: 'https://p' });
+  expect(createProxySelector({ HTTPS_PROXY: 'p' })(plain)).toBeUndefined();
+  expect(createProxySelector({ HTTPS_PROXY: 'socks5://p' })(secure)).toBeUndefined();
+  expect(createProxySelector({ HTTP_PROXY: 'p' })(secure)).toBeUndefined();
+  expect(createProxySelector({ http_proxy: 'p', no_proxy: 'b.example' })(plain)).toEqual({ origin: 'http://p' });
 });
 
 test('a login is sent as it was typed, and is in no origin and no error', () => {
-  const of = (HTTPS_PROXY: string) => proxiesOf({ HTTPS_PROXY })(new URL('https://a.example'));
+  const of = (HTTPS_PROXY: string) => createProxySelector({ HTTPS_PROXY })(new URL('https://a.example'));
 
   expect(of('http://me:sé%40100%@p:1')).toEqual({
     origin: 'http://p:1',

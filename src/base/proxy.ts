@@ -19,7 +19,7 @@ const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1'];
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Chooses the proxy for downloads. SOCKS proxies are ignored. */
-export function proxiesOf(env: Environment): ProxyFor {
+export function createProxySelector(env: Environment): ProxyFor {
   return (target) => {
     const name = target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
     const value = proxyVariable(env, name);
@@ -49,12 +49,12 @@ function matches(entry: string, target: URL): boolean {
   const host = target.hostname.replace(/^\[|\]$/g, '');
   const [, named = entry, port] = /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? [];
   if (port !== undefined && port !== (target.port || (target.protocol === 'https:' ? '443' : '80'))) return false;
-  if (isIP(host) !== 0) return isInside(host, named);
+  if (isIP(host) !== 0) return isInSubnet(host, named);
   const domain = named.replace(/^\*\./, '.');
   return domain.startsWith('.') ? host.endsWith(domain) : domain !== '' && `.${host}`.endsWith(`.${domain}`);
 }
 
-function isInside(address: string, subnet: string): boolean {
+function isInSubnet(address: string, subnet: string): boolean {
   const [family, most] = isIP(address) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
   const [first = '', bits = String(most)] = subnet.split('/');
   if (isIP(first) !== isIP(address) || !/^\d+$/.test(bits) || Number(bits) > most) return false;

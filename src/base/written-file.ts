@@ -17,8 +17,8 @@ import { describeFileError } from './file-trouble.ts';
 export async function replaceFile(path: string, content: string | Uint8Array, mode?: number): Promise<void> {
   const target = await realpath(path).catch(() => path);
   const present = await stat(target).catch(() => undefined);
-  if (present !== undefined && !present.isFile() && !present.isDirectory()) return writeInto(path, content);
-  const temporary = await writeBeside(target, content, { mode, present });
+  if (present !== undefined && !present.isFile() && !present.isDirectory()) return writeToDevice(path, content);
+  const temporary = await writeTemporaryFile(target, content, { mode, present });
   try {
     await rename(temporary, target);
   } catch (cause) {
@@ -31,7 +31,7 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
 export async function createFile(path: string, content: string | Uint8Array, mode?: number): Promise<boolean> {
   // Skip even the temporary file if the path already exists.
   if ((await lstat(path).catch(() => undefined)) !== undefined) return false;
-  const temporary = await writeBeside(path, content, { mode });
+  const temporary = await writeTemporaryFile(path, content, { mode });
   try {
     await link(temporary, path);
     return true;
@@ -54,20 +54,20 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
   try {
     mkdirSync(path, { recursive: true, ...(mode === undefined ? {} : { mode }) });
   } catch (cause) {
-    const why = describeFileError(causeAbove(path, cause));
+    const why = describeFileError(parentFolderError(path, cause));
     throw new IchorError('invalid-input', `the folder ${path} cannot be made: ${why}`, { hint, cause });
   }
 }
 
 /** On a read-only file system Node reports ENOENT. Probing the nearest existing parent gives the real error. */
-function causeAbove(path: string, cause: unknown): unknown {
+function parentFolderError(path: string, cause: unknown): unknown {
   if (!hasCode(cause, 'ENOENT')) return cause;
   const above = dirname(path);
   try {
     accessSync(above, constants.W_OK);
     return cause;
   } catch (reason) {
-    return hasCode(reason, 'ENOENT') && above !== path ? causeAbove(above, reason) : reason;
+    return hasCode(reason, 'ENOENT') && above !== path ? parentFolderError(above, reason) : reason;
   }
 }
 
@@ -76,7 +76,7 @@ interface Permissions {
   readonly present?: Stats | undefined;
 }
 
-async function writeBeside(
+async function writeTemporaryFile(
   path: string,
   content: string | Uint8Array,
   { mode, present }: Permissions,
@@ -102,7 +102,7 @@ async function writeBeside(
   }
 }
 
-async function writeInto(path: string, content: string | Uint8Array): Promise<void> {
+async function writeToDevice(path: string, content: string | Uint8Array): Promise<void> {
   try {
     // O_NONBLOCK makes a pipe without a reader fail instead of block.
     const file = await open(path, constants.O_WRONLY | (constants.O_NONBLOCK ?? 0));

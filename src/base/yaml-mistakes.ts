@@ -16,7 +16,7 @@ export interface Mistake {
 export function explainBrokenYaml(text: string, nearLine: number): Mistake | undefined {
   const lines = text.split(/\r?\n/);
   return (
-    openConflict(lines) ??
+    findMergeConflict(lines) ??
     markdownFence(lines) ??
     invisibleIn(lines).find(({ line }) => line <= nearLine + 1) ??
     tabIndent(lines, nearLine) ??
@@ -84,7 +84,7 @@ function isNonAscii(character: string | undefined): boolean {
   return character !== undefined && character > '\u007F';
 }
 
-function openConflict(lines: readonly string[]): Mistake | undefined {
+function findMergeConflict(lines: readonly string[]): Mistake | undefined {
   const start = lines.findIndex((line) => /^<{7}( |$)/.test(line));
   const end = lines.findIndex((line) => /^>{7}( |$)/.test(line));
   const first = [start, end].find((index) => index !== -1);
@@ -103,7 +103,7 @@ function markdownFence(lines: readonly string[]): Mistake | undefined {
 }
 
 function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
-  const index = near(nearLine, lines).find((at) => /^ *\t\s*[^\s#]/.test(lines[at] ?? ''));
+  const index = nearbyLineIndexes(nearLine, lines).find((at) => /^ *\t\s*[^\s#]/.test(lines[at] ?? ''));
   if (index === undefined) return undefined;
   const column = (lines[index] ?? '').indexOf('\t') + 1;
   return {
@@ -116,7 +116,7 @@ function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefi
 
 /** Finds a line whose indentation matches no open block above it. */
 function oddIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
-  const wanted = new Set(near(nearLine, lines));
+  const wanted = new Set(nearbyLineIndexes(nearLine, lines));
   let open: number[] = [];
   let above: { readonly indent: number; readonly isWhole: boolean } | undefined;
   for (const [index, line] of lines.entries()) {
@@ -149,6 +149,6 @@ function indentMistake(index: number, indent: number, column: number): Mistake {
 }
 
 /** Indexes of the lines around a parse error. The parser may report it up to two lines late, or one early. */
-function near(nearLine: number, lines: readonly string[]): readonly number[] {
+function nearbyLineIndexes(nearLine: number, lines: readonly string[]): readonly number[] {
   return [-2, -1, 0, 1, 2].map((offset) => nearLine - 1 + offset).filter((index) => index >= 0 && index < lines.length);
 }

@@ -17,13 +17,13 @@ export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
 
 /** As `parseDocument`: mistakes are in `errors`. */
 export function readYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
-  return withFindings(parseDocument(text, { ...options, uniqueKeys: false }), options);
+  return withStructureErrors(parseDocument(text, { ...options, uniqueKeys: false }), options);
 }
 
 /** As `parseAllDocuments`; an empty text has no documents. */
 export function readYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
   const documents = parseAllDocuments(text, { ...options, uniqueKeys: false });
-  return [...documents].map((document) => withFindings(document, options));
+  return [...documents].map((document) => withStructureErrors(document, options));
 }
 
 /** The plain value of a document or a part of it that was read without errors. An anchor may be used as often as the limits allow. */
@@ -39,7 +39,7 @@ export const OCTAL: ScalarTag = {
   resolve: (text) => (text.startsWith('-') ? -1 : 1) * Number.parseInt(text.replace(/^[-+]?0o?/, ''), 8),
 };
 
-const SWITCH: ScalarTag = {
+const YAML_1_1_BOOLEAN: ScalarTag = {
   tag: 'tag:yaml.org,2002:bool',
   default: true,
   test: /^(?:[yYnN]|yes|Yes|YES|no|No|NO|on|On|ON|off|Off|OFF)$/,
@@ -47,7 +47,7 @@ const SWITCH: ScalarTag = {
 };
 
 /** YAML as Kubernetes and Helm read it: `0400` is octal, and `yes` and `on` are true. */
-export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) => [OCTAL, SWITCH, ...tags] };
+export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) => [OCTAL, YAML_1_1_BOOLEAN, ...tags] };
 
 /**
  * `customTags` that preserve the spelling of unquoted scalars when a file is edited. Talos reads `0600` as octal and `yes` as true. The
@@ -75,7 +75,7 @@ export function isEmptyYaml(text: string): boolean {
   return text.split(/\r?\n/).every((line) => /^(?:---|\.\.\.)?\s*(?:#.*)?$/.test(line));
 }
 
-function withFindings(document: Document.Parsed, options: YamlOptions): Document.Parsed {
+function withStructureErrors(document: Document.Parsed, options: YamlOptions): Document.Parsed {
   const overflow = document.errors.findIndex(({ message }) => message.startsWith('Maximum call stack size'));
   if (overflow !== -1) {
     document.errors = [tooDeep(document.errors[overflow]?.pos ?? [0, 0])];
@@ -109,7 +109,7 @@ class Walk {
     let size = 1;
     if (!isScalar(node)) {
       if (level > YAML_LIMITS.levels) return this.#stop(tooDeep(sourceRange(node)));
-      if (isMap(node) && this.#isUnique) this.#findTwice(node);
+      if (isMap(node) && this.#isUnique) this.#findDuplicateKeys(node);
       for (const item of node.items) {
         size += isPair(item)
           ? this.sizeOf(item.key, level + 1) + this.sizeOf(item.value, level + 1)
@@ -134,7 +134,7 @@ class Walk {
     return this.#stop(new YAMLParseError(at, 'RESOURCE_EXHAUSTION', message));
   }
 
-  #findTwice(map: YAMLMap): void {
+  #findDuplicateKeys(map: YAMLMap): void {
     const seen = new Set<unknown>();
     for (const { key } of map.items) {
       if (!isScalar(key)) continue;

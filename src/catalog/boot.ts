@@ -66,7 +66,7 @@ export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly strin
   const media = mediaOf(policy);
   if (media.length === 0) return [];
   return [
-    `first boot from ${media.map((medium) => `${MEDIUM_NAMES[medium]}${howTo(medium, facts.name)}`).join(', else from ')}`,
+    `first boot from ${media.map((medium) => `${MEDIUM_NAMES[medium]}${mediumCommandHint(medium, facts.name)}`).join(', else from ')}`,
     orderAdvice(policy),
     ...stickAdvice(policy, facts),
     ...networkAdvice(policy, facts),
@@ -74,7 +74,7 @@ export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly strin
   ];
 }
 
-function howTo(medium: BootMedium, name: string): string {
+function mediumCommandHint(medium: BootMedium, name: string): string {
   const commands: Readonly<Record<BootMedium, string>> = {
     disk: `: ichor image download ${name} --asset diskImage`,
     usb: `: ichor image usb ${name}`,

@@ -15,7 +15,7 @@ export interface UpgradeNote {
 }
 
 /** A trait of a node's role, config or cluster that makes a note apply. */
-export type Subject =
+export type NodeTrait =
   | 'etcd-of-talos'
   | 'etcd-from-mirror'
   | 'etcd-metrics-on-client-port'
@@ -46,7 +46,7 @@ export interface UpgradingNode {
   /** Extension names, without `siderolabs/`. */
   readonly extensions: readonly string[];
   readonly hardware: readonly string[];
-  readonly has: (subject: Subject) => boolean;
+  readonly has: (subject: NodeTrait) => boolean;
 }
 
 interface Change extends UpgradeNote {
@@ -56,7 +56,7 @@ interface Change extends UpgradeNote {
 }
 
 const has =
-  (subject: Subject): Change['about'] =>
+  (subject: NodeTrait): Change['about'] =>
   (node) =>
     node.has(subject);
 

@@ -43,7 +43,7 @@ export function explainOnProxmox(word: string): ForeignTerm | undefined {
   return word === 'args' ? QEMU_ARGUMENTS : undefined;
 }
 
-const WORDS: Readonly<Record<string, ForeignTerm>> = {
+const FOREIGN_TERMS: Readonly<Record<string, ForeignTerm>> = {
   packages: PACKAGES,
   package: PACKAGES,
   apt: PACKAGES,
@@ -106,7 +106,7 @@ const PACKAGE_EXTENSIONS: Readonly<Record<string, string>> = {
 
 /** Undefined for a word that belongs to no other system, or that Talos has as well. */
 export function explainForeignTerm(word: string): ForeignTerm | undefined {
-  const known = Object.hasOwn(WORDS, word) ? WORDS[word] : undefined;
+  const known = Object.hasOwn(FOREIGN_TERMS, word) ? FOREIGN_TERMS[word] : undefined;
   if (known !== undefined) return known;
   const extension = Object.hasOwn(PACKAGE_EXTENSIONS, word) ? PACKAGE_EXTENSIONS[word] : undefined;
   if (extension === undefined || extension === word) return undefined;

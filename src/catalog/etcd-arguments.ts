@@ -60,8 +60,8 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
   const etcd = etcdVersion(talos, image);
   const ofArguments = args.flatMap((argument) => {
     const problem =
-      dropped(argument, etcd) ??
-      contradicting(argument, talos, etcd) ??
+      removedFlagReason(argument, etcd) ??
+      conflictingFlagReason(argument, talos, etcd) ??
       reservedByTalos(argument, talos) ??
       unknown(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
@@ -91,7 +91,7 @@ const GONE_IN_3_7 = /^(discovery(-proxy)?|experimental-.*)$/;
 const WITHOUT_SUCCESSOR =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval|enable-lease-checkpoint(-persist)?|stop-grpc-service-on-defrag|txn-mode-write-with-shared-buffer)$/;
 
-function dropped(argument: string, etcd: string | undefined): Reason | undefined {
+function removedFlagReason(argument: string, etcd: string | undefined): Reason | undefined {
   if (argument.startsWith('-')) return { why: 'Talos adds the dashes', hint: 'Write the name without leading dashes.' };
   if (etcd === undefined) return undefined;
   if (GONE_IN_3_6.test(argument) && isAtLeastMinor(etcd, '3.6')) return { why: 'etcd 3.6 and later do not know it' };
@@ -119,7 +119,7 @@ function unknown(argument: string, etcd: string | undefined, isListed: boolean):
   };
 }
 
-function contradicting(argument: string, talos: string, etcd: string | undefined): Reason | undefined {
+function conflictingFlagReason(argument: string, talos: string, etcd: string | undefined): Reason | undefined {
   if (isAtLeastMinor(talos, '1.14'))
     return argument === 'cipher-suites'
       ? { why: 'Talos demands TLS 1.3, for which etcd accepts no cipher suites' }
@@ -129,7 +129,7 @@ function contradicting(argument: string, talos: string, etcd: string | undefined
     : undefined;
 }
 
-const KEPT =
+const ALWAYS_RESERVED =
   /^(name|data-dir|listen-(peer|client)-urls|(peer-)?(auto-tls|client-cert-auth|cert-file|key-file|trusted-ca-file))$/;
 /** The tuning flags that Talos reserves differ between releases. */
 const TUNED_UNTIL_1_13 =
@@ -138,7 +138,7 @@ const TUNED_FROM_1_14 = /^(feature-gates|tls-min-version|listen-client-http-urls
 
 function reservedByTalos(argument: string, talos: string): Reason | undefined {
   const why = 'Talos sets it itself, and refuses another value';
-  if (KEPT.test(argument)) return { why };
+  if (ALWAYS_RESERVED.test(argument)) return { why };
   if (argument === 'watch-progress-notify-interval' && isAtLeastMinor(talos, '1.14'))
     return { why, isCertain: !isBeyondTables(talos) };
   const tuned = isAtLeastMinor(talos, '1.14') ? TUNED_FROM_1_14 : TUNED_UNTIL_1_13;

@@ -8,7 +8,7 @@ import { GIB } from './disks.ts';
  * The disk usage, in percent, at which the kubelet reports DiskPressure (`imagefs.available` below 15 %). The kubelet checks every ten
  * seconds.
  */
-export const EVICTION_LINE_PERCENT = 85n;
+export const EVICTION_THRESHOLD_PERCENT = 85n;
 
 /**
  * By default, image GC starts at the eviction threshold and runs only every five minutes, so DiskPressure comes first. These settings start it
@@ -27,7 +27,7 @@ export interface ImageRoom {
 }
 
 export function imageRoom(ephemeralBytes: bigint): ImageRoom {
-  const evictionBytes = (ephemeralBytes * EVICTION_LINE_PERCENT) / 100n;
+  const evictionBytes = (ephemeralBytes * EVICTION_THRESHOLD_PERCENT) / 100n;
   const free = evictionBytes - NODE_OWN_BYTES;
   return { evictionBytes, largestImageBytes: free > 0n ? free / 2n : 0n };
 }

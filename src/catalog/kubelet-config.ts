@@ -90,12 +90,12 @@ export function kubeletConfigProblem(key: string, value: unknown, talos: string)
   }
   const type = TYPES.get(key);
   // An empty value is the kubelet's own default.
-  return type === undefined || value === null || isOf(type, value)
+  return type === undefined || value === null || matchesType(type, value)
     ? undefined
-    : `the value must be ${type}, but is ${described(value)}`;
+    : `the value must be ${type}, but is ${previewValue(value)}`;
 }
 
-function isOf(type: Type, value: unknown): boolean {
+function matchesType(type: Type, value: unknown): boolean {
   switch (type) {
     case 'true or false':
       return typeof value === 'boolean';
@@ -114,7 +114,7 @@ function isOf(type: Type, value: unknown): boolean {
   }
 }
 
-function described(value: unknown): string {
+function previewValue(value: unknown): string {
   const text = JSON.stringify(value, (_key, one: unknown) => (typeof one === 'bigint' ? Number(one) : one));
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }

@@ -33,7 +33,7 @@ export function imageVersion(image: string): string | undefined {
 }
 
 /** Retags an image with another version. Drops the digest, which would pin the old version. */
-export function imageAt(image: string, version: string): string {
+export function retagImage(image: string, version: string): string {
   const suffix = /-(fat|slim)(?:@.*)?$/.exec(image)?.[1];
   return `${image.replace(/@.*$/, '').replace(/:[^/:]+$/, '')}:${version}${suffix === undefined ? '' : `-${suffix}`}`;
 }
@@ -53,7 +53,7 @@ export interface ComponentFlags {
  * Describes the component's settings that Kubernetes `to` has removed and that would keep it from starting, such as `the argument
  * cloud-config`.
  */
-export function removedFrom(
+export function removedSettings(
   { component, flags, gates, admissionPlugins, apiVersions = [] }: ComponentFlags,
   to: string,
 ): readonly string[] {

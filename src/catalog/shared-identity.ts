@@ -30,7 +30,7 @@ const SERIALS: ReadonlySet<string> = new Set(
     '12345678',
     '1234567',
     '123456',
-  ].map(plain),
+  ].map(normalizeSerial),
 );
 
 /** Placeholder UUIDs, without hyphens. The first two are AMI's default in both byte orders, which systemd also rejects. */
@@ -73,21 +73,21 @@ const MACS: ReadonlySet<string> = new Set([
 
 /** Explains why a serial number cannot identify a machine. Undefined if it may be unique. */
 export function whySerialIsShared(serial: string): string | undefined {
-  const text = plain(serial);
+  const text = normalizeSerial(serial);
   if (text === '') return 'it is empty';
-  return SERIALS.has(text) || isOneCharacter(text) ? 'firmware writes it into every machine' : undefined;
+  return SERIALS.has(text) || isRepeatedCharacter(text) ? 'firmware writes it into every machine' : undefined;
 }
 
 export function whyUuidIsShared(uuid: string): string | undefined {
   const digits = uuid.toLowerCase().replaceAll(/[^0-9a-f]/g, '');
-  return UUIDS.has(digits) || isOneCharacter(digits) || /^(..)\1{15}$/.test(digits)
+  return UUIDS.has(digits) || isRepeatedCharacter(digits) || /^(..)\1{15}$/.test(digits)
     ? 'firmware writes it into every machine'
     : undefined;
 }
 
 export function whyMacIsShared(mac: string): string | undefined {
   const address = mac.toLowerCase().replaceAll('-', ':');
-  return MACS.has(address) || isOneCharacter(address.replaceAll(':', ''))
+  return MACS.has(address) || isRepeatedCharacter(address.replaceAll(':', ''))
     ? 'many machines have it'
     : whyMacMoves(address);
 }
@@ -98,10 +98,10 @@ export function whyMacMoves(mac: string): string | undefined {
   return maker === undefined ? undefined : `it belongs to a dock or USB adapter (${maker}) and moves with it`;
 }
 
-function isOneCharacter(text: string): boolean {
+function isRepeatedCharacter(text: string): boolean {
   return text.length > 0 && [...text].every((character) => character === text[0]);
 }
 
-function plain(text: string): string {
+function normalizeSerial(text: string): string {
   return text.toLowerCase().replaceAll(/[\s.]/g, '');
 }

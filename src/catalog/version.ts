@@ -20,10 +20,10 @@ export function parseVersion(text: string): Version {
 
 /** Cache of parsed versions, because the config reader compares the same few versions for every value. */
 const parsed = new Map<string, Version | undefined>();
-const MOST_PARSED = 256;
+const MAX_CACHED_VERSIONS = 256;
 
 export function tryParseVersion(text: string): Version | undefined {
-  if (parsed.size > MOST_PARSED) parsed.clear();
+  if (parsed.size > MAX_CACHED_VERSIONS) parsed.clear();
   if (!parsed.has(text)) parsed.set(text, readVersion(text));
   return parsed.get(text);
 }

@@ -30,7 +30,7 @@ export function releaseOf(talos: string): TalosRelease | undefined {
 }
 
 /** The release whose tables are used for this version. */
-export function tablesOf(talos: string): typeof NEWEST {
+export function releaseWithTables(talos: string): typeof NEWEST {
   const found = tryParseVersion(talos) && WITH_TABLES.findLast(({ minor }) => isAtLeastMinor(talos, minor));
   if (found !== undefined) return found;
   const message = `${JSON.stringify(talos)} is not a Talos version that Ichor writes configs for`;
@@ -43,7 +43,7 @@ export function tablesOf(talos: string): typeof NEWEST {
  */
 export function isBeyondTables(talos: string): boolean {
   if (tryParseVersion(talos) === undefined || !isAtLeastMinor(talos, OLDEST.minor)) return false;
-  return compareVersions(talos, tablesOf(talos).patch) > 0;
+  return compareVersions(talos, releaseWithTables(talos).patch) > 0;
 }
 
 /** A version that stands for any future patch release of a minor, for reading configs without refusing unknown settings. */
@@ -53,7 +53,7 @@ export function futurePatchOf(talos: string): string {
 
 /** One release per earlier minor, newest first. A node of this version may still use their config format. */
 export function earlierReleases(talos: string): readonly string[] {
-  return WITH_TABLES.slice(0, WITH_TABLES.indexOf(tablesOf(talos)))
+  return WITH_TABLES.slice(0, WITH_TABLES.indexOf(releaseWithTables(talos)))
     .map(({ patch }) => tagOf(patch))
     .toReversed();
 }

@@ -10,7 +10,7 @@ import type { IchorContext } from './context.ts';
 import { exitCodeOf } from './failure.ts';
 import { failureTexts } from './failure-output.ts';
 import { renderHelp } from './front-page.ts';
-import { takingAddresses, withNodeFirst } from './node-argument.ts';
+import { withNodeAddressLookup, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
 
@@ -61,7 +61,7 @@ function hasFlag(target: Target | undefined, [word = '', ...rest]: readonly stri
 function withFormattedHelp(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp(args)))}${renderExamples(name, args.ansiColor)}`;
-  if (!('getRoutingTargetForInput' in target)) return { ...takingAddresses(target, name), formatHelp };
+  if (!('getRoutingTargetForInput' in target)) return { ...withNodeAddressLookup(target, name), formatHelp };
   return {
     ...target,
     formatHelp,

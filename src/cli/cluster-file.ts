@@ -63,7 +63,7 @@ export async function requireClusterAndWarn(
 }
 
 /** Collects the file's warnings instead of printing them, so that they do not push the plan off the screen. The plan shows their count. */
-export function holdingWarnings(
+export function withDeferredWarnings(
   context: IchorContext,
   flags: { readonly output: string; readonly verbose: boolean },
 ): IchorContext {
@@ -95,7 +95,7 @@ export function errorsIn(findings: readonly Finding[]): readonly Finding[] {
 const ERRORS_PER_RULE = 10;
 
 /** Ends the command when there are errors, and prints the first warnings of each rule; `check` lists them all. */
-export function refuseBroken(
+export function exitOnErrors(
   context: IchorContext,
   cluster: Cluster,
   findings: readonly Finding[],

@@ -25,7 +25,7 @@ export function readOwnCode(path: string, build: string): Buffer | undefined {
 }
 
 /** Replaces the cache file atomically. */
-export function keepCode(path: string, build: string, code: Buffer): void {
+export function writeCodeCache(path: string, build: string, code: Buffer): void {
   const folder = dirname(path);
   const fresh = `${path}.${process.pid}`;
   try {

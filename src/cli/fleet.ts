@@ -35,7 +35,7 @@ export async function runFleet<Flags extends FleetFlags>(
   const { context, flags } = call;
   refuseFlags(flags);
   const found = await findFleet(context, paths);
-  refuseConsents(flags, found);
+  refuseUnscopedConsents(flags, found);
   if (verb === 'apply' && flags.dryRun !== true) return applyInTurn(call, inOrder(found, flags.order, hasFolder));
   const hasDetails = flags.details === true && flags.output !== 'json';
   const limit = createLimiter(hasDetails ? 1 : PARALLEL);
@@ -139,7 +139,7 @@ function refuseFlags(flags: FleetFlags): void {
 }
 
 /** Requires each consent to name its cluster, since clusters often share node names. */
-function refuseConsents({ confirm = [] }: FleetFlags, members: readonly FleetMember[]): void {
+function refuseUnscopedConsents({ confirm = [] }: FleetFlags, members: readonly FleetMember[]): void {
   const vague = confirm.find((word) => !members.some(({ name }) => word.startsWith(`${name}/`) && word.includes(':')));
   if (vague !== undefined)
     throw new IchorError('invalid-input', `--confirm ${vague} does not say which cluster it is for`, {

@@ -8,7 +8,7 @@ import { renderDuration } from '../base/duration.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
 import { imageOfAsset } from '../images/node-image.ts';
 import { requiredInstaller, requiredMedia } from '../images/node-wishes.ts';
-import { askerOf } from './cluster/approval.ts';
+import { createYesNoPrompt } from './cluster/approval.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 
@@ -22,7 +22,7 @@ export function openImageFetcher(
   const access = {
     fetch: surroundings.fetchImages,
     confirmed,
-    ask: askerOf(context),
+    ask: createYesNoPrompt(context),
     isSimulated: surroundings.simulated !== undefined,
   };
   return createImageFetcher({

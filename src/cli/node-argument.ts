@@ -31,7 +31,7 @@ interface NodeNamingFlags {
 }
 
 /** Wraps a command so that node addresses are replaced with names. The cluster file is read only if an argument looks like an address. */
-export function takingAddresses(command: Command<IchorContext>, name: string): Command<IchorContext> {
+export function withNodeAddressLookup(command: Command<IchorContext>, name: string): Command<IchorContext> {
   const { positional } = command.parameters;
   const first = positional?.kind === 'tuple' ? positional.parameters[0] : positional?.parameter;
   // Skip commands that take cluster files as arguments, since they select nodes per cluster. Also skip `add`, which names a new node.

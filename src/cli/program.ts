@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { keepCode, readCode, readOwnCode } from './code-cache.ts';
+import { writeCodeCache, readCode, readOwnCode } from './code-cache.ts';
 import type { runCommand } from './run.ts';
 import { embeddedFile, isSingleExecutable } from '../base/executable.ts';
 
@@ -69,7 +69,7 @@ function compile(path: string, isKeeping: boolean): Script {
     compileWith(readOwnCode(own, build), source, filename) ??
     new Script(source, { filename });
   if (script.cachedDataRejected === undefined && isKeeping)
-    process.once('exit', () => keepCode(own, build, script.createCachedData()));
+    process.once('exit', () => writeCodeCache(own, build, script.createCachedData()));
   return script;
 }
 

@@ -60,7 +60,7 @@ export function addViewToService(
   context: IchorContext,
   { app, access, watch, surroundings, log }: ServiceParts,
 ): (port: number) => void {
-  const off = access.refusal ?? whyNotPrinted(context, access);
+  const off = access.refusal ?? tokenLoggingRefusal(context, access);
   if (off !== undefined) {
     app.get('/', (request) => request.text(`${off.message}\n${off.hint}\n`, 403));
     return () => log.info({ event: 'view-off', hint: off.hint }, off.message);
@@ -76,7 +76,7 @@ export function addViewToService(
 }
 
 /** The reason not to print a new token, if any: systemd and Kubernetes also log stderr. */
-function whyNotPrinted(
+function tokenLoggingRefusal(
   { env, process }: IchorContext,
   { isTokenNew }: ViewAccess,
 ): { readonly message: string; readonly hint: string } | undefined {

@@ -16,7 +16,7 @@ export function openSurroundings(context: IchorContext, flags: WorldFlags): Surr
  * Refuses to go on outside a network namespace. A simulated boot sends real broadcasts: its machines would take addresses from the real DHCP server, and
  * its boot server would hand simulated kernels to real machines.
  */
-export function requireOwnNetwork(hint: string): void {
+export function requireNetworkNamespace(hint: string): void {
   // Identify the namespace by the inode of /proc/PID/net/dev. Unlike /proc/1/ns/net, that file is visible without root.
   const namespaceOf = (process: string): number | undefined => {
     try {

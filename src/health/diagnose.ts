@@ -1,7 +1,7 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
-import { matcherOf, PARTS, type Fails, type Rule, type Severity, type Detection } from './rule.ts';
+import { matcherOf, PARTS, type FailureScope, type Rule, type Severity, type Detection } from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
@@ -22,7 +22,7 @@ export interface Cause extends Fault {
   /** One sentence with the nodes and the main evidence. */
   readonly summary: string;
   /** What this cause makes fail. Absent if the cause is only advisory. */
-  readonly fails?: Fails;
+  readonly fails?: FailureScope;
   /** True if the fault often clears within seconds. */
   readonly mayPass?: true;
   readonly why: string;
@@ -102,7 +102,7 @@ const TRANSITIONS = { boot: 'node-starting', run: 'run-active' } as const;
 
 function isNormalIn(transition: Found, effect: Found): boolean {
   const normal = effect.normalDuring ?? effect.rule.normalDuring ?? [];
-  return normal.some((name) => TRANSITIONS[name] === transition.rule.id) && touches(transition, effect);
+  return normal.some((name) => TRANSITIONS[name] === transition.rule.id) && sharesNode(transition, effect);
 }
 
 function rankOf({ rule }: Found): number {
@@ -121,10 +121,10 @@ function isError({ severity, rule }: Found): boolean {
 function explains(cause: Found, effect: Found): boolean {
   if (!isError(cause) || effect.rule.follows?.includes(cause.rule.part) !== true) return false;
   if (cause.rule.part === effect.rule.part && isFallback(cause.rule)) return false;
-  return touches(cause, effect);
+  return sharesNode(cause, effect);
 }
 
-function touches(cause: Found, effect: Found): boolean {
+function sharesNode(cause: Found, effect: Found): boolean {
   const touched = new Set([cause.node, ...(cause.involves ?? [])]);
   return cause.node === undefined || [effect.node, ...(effect.involves ?? [])].some((node) => touched.has(node));
 }
@@ -172,7 +172,7 @@ function causeOf(group: Group, following: readonly Found[]): Cause {
 }
 
 /** Returns the strongest `fails` level among a cause and its consequences. */
-function failsOf(found: readonly Found[]): Fails | undefined {
+function failsOf(found: readonly Found[]): FailureScope | undefined {
   const all = found.filter(isError).map(({ fails, rule }) => fails ?? rule.fails);
   return all.includes('run') ? 'run' : all.find(Boolean);
 }

@@ -4,7 +4,7 @@ import type { EtcdMember } from '../observe/facts/observation.ts';
 import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
-import { ipsOf, isUp, logOf, namesOf, nodeAt, planesOf } from './search.ts';
+import { ipsOf, isUp, logOf, namesOf, nodeAt, controlPlaneEvidence } from './search.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -15,12 +15,14 @@ export function vipHolders(evidence: Evidence): readonly string[] {
 
 export function membersOf(evidence: Evidence): readonly EtcdMember[] {
   return (
-    planesOf(evidence).flatMap(({ facts }) => (facts.etcd?.kind === 'member' ? [facts.etcd.members] : []))[0] ?? []
+    controlPlaneEvidence(evidence).flatMap(({ facts }) =>
+      facts.etcd?.kind === 'member' ? [facts.etcd.members] : [],
+    )[0] ?? []
   );
 }
 
 export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
-  return planesOf(evidence).some(({ problems = [] }) =>
+  return controlPlaneEvidence(evidence).some(({ problems = [] }) =>
     problems.some(({ kind, message }) => kind === 'etcd-alarm' && message.includes(alarm)),
   );
 }
@@ -67,10 +69,10 @@ export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Eviden
 }
 
 /** How far back to search etcd's log for dial timeouts. etcd dials its peers every five seconds. */
-const DIALLED_MS = 20_000;
+const DIAL_LOG_WINDOW_MS = 20_000;
 
 /** The node's cluster ports that other nodes fail to connect to. */
-export function blockedTo(
+export function blockedInboundPorts(
   node: NodeEvidence,
   evidence: Evidence,
 ): readonly { readonly from: string; readonly port: number }[] {
@@ -81,7 +83,7 @@ export function blockedTo(
       const unanswered = (other.stuckConnections ?? []).flatMap(({ peer, port, isOpen }) =>
         !isOpen && ips.includes(peer) ? port : [],
       );
-      const isLogged = logOf(other, 'etcd', DIALLED_MS).some((line) =>
+      const isLogged = logOf(other, 'etcd', DIAL_LOG_WINDOW_MS).some((line) =>
         ips.some((ip) => line.includes(`dial tcp ${ip}:2380: i/o timeout`)),
       );
       return [...new Set([...unanswered, ...(isLogged ? [2380] : [])])].flatMap((port) =>

@@ -62,7 +62,9 @@ const HEALTH_CHECKS: readonly HealthCheck[] = [
 
 const STAGES: readonly ConditionStage[] = ['talos-api', 'kubernetes-api', 'ready', 'parts'];
 
-const BASES: ReadonlySet<string> = new Set(HEALTH_CHECKS.flatMap(({ name, isBasis }) => (isBasis ? name : [])));
+const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
+  HEALTH_CHECKS.flatMap(({ name, isBasis }) => (isBasis ? name : [])),
+);
 
 /**
  * Evaluates all conditions once, stage by stage. If a prerequisite fails, later stages are not checked and stay `running`, since they would
@@ -92,7 +94,7 @@ function isBlocking(
   const isOfSome =
     name === talosApi.name || (name === etcdHealthy.name && evidence.length < controlPlaneNodes(input).length);
   if (input.isThorough === true && isOfSome && input.kubernetes.kind === 'open') return false;
-  return BASES.has(name) || (stage === 'parts' && isLasting !== true);
+  return PREREQUISITE_CHECKS.has(name) || (stage === 'parts' && isLasting !== true);
 }
 
 /** True if no condition has failed or is still unchecked. Waiting for a CNI is not a failure. */

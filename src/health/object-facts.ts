@@ -43,7 +43,7 @@ export function nodesBehind(evidence: Evidence, name: string): readonly string[]
 }
 
 /** Undefined if the Service has a ready endpoint, is about to get one, or was not read. */
-export function whyUnserved(evidence: Evidence, name: string): string | undefined {
+export function whyNoEndpoint(evidence: Evidence, name: string): string | undefined {
   if (evidence.kubernetes?.services === undefined) return undefined;
   const service = serviceNamed(evidence, name);
   if (service === undefined) return `the Service ${name} does not exist`;

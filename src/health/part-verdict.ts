@@ -6,10 +6,10 @@ export type NodeAnswer<T> =
   | { readonly kind: 'unasked'; readonly node: HealthNode; readonly why: string };
 
 /** The title of the condition that reports nodes that do not answer. */
-export const ALL_ANSWER = 'Talos API answers on all nodes';
+export const TALOS_API_CONDITION_TITLE = 'Talos API answers on all nodes';
 
 /** Each answer holds the node's problem, or undefined. `evidence` lists the observations. */
-export function partVerdict(
+export function combineNodeAnswers(
   answers: readonly NodeAnswer<string | undefined>[],
   evidence: readonly string[] = [],
 ): Verdict {

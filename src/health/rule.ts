@@ -51,7 +51,7 @@ export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserv
 export type Severity = 'error' | 'warning';
 
 /** What fails on this error, besides `ichor doctor`. `status`: `ichor status` fails. `run`: both a run and `ichor status` fail. */
-export type Fails = 'status' | 'run';
+export type FailureScope = 'status' | 'run';
 
 /** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
 export type Transition = 'boot' | 'run';
@@ -68,7 +68,7 @@ export interface Rule {
   /** The evidence sources that the rule requires; it may use others too. Absent if the rule has no `find`. */
   readonly reads?: readonly Source[];
   /** Absent for an advisory rule, which fails no run and blocks no repair. */
-  readonly fails?: Fails;
+  readonly fails?: FailureScope;
   /** The phases (boot, Ichor run) during which this fault is expected. */
   readonly normalDuring?: readonly Transition[];
   /** The health checks that report the same fault, so that a view can list only the rule. */
@@ -103,7 +103,7 @@ export interface Detection {
   readonly evidence: readonly string[];
   readonly remedy?: string;
   readonly severity?: Severity;
-  readonly fails?: Fails | undefined;
+  readonly fails?: FailureScope | undefined;
   readonly normalDuring?: readonly Transition[];
   /** Distinguishes faults of the same rule: the name of a check or certificate. */
   readonly subject?: string;
@@ -114,7 +114,7 @@ export interface Detection {
 }
 
 export function matcherOf({ texts = {} }: Rule): Matches {
-  const patterns = Object.values(texts).flatMap((all) => all.map((text) => piecesOf(text.toLowerCase())));
+  const patterns = Object.values(texts).flatMap((all) => all.map((text) => splitPattern(text.toLowerCase())));
   return (text) => {
     // Strip backslashes, because logs escape the errors that they quote.
     const plain = text.toLowerCase().replaceAll('\\', '');
@@ -123,7 +123,7 @@ export function matcherOf({ texts = {} }: Rule): Matches {
 }
 
 /** Splits a pattern at `…`. The surrounding spaces are only for readability. */
-export function piecesOf(text: string): readonly string[] {
+export function splitPattern(text: string): readonly string[] {
   return text.split('…').map((piece) => piece.trim());
 }
 

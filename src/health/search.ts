@@ -6,8 +6,8 @@ import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Finder, Matches, Detection } from './rule.ts';
 
 /** A rule's result for one node. False, undefined or empty evidence means no fault. */
-type Seen = Omit<Detection, 'node'> | false | undefined;
-type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => Seen;
+type FinderResult = Omit<Detection, 'node'> | false | undefined;
+type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => FinderResult;
 
 /** Runs `find` on every node in the cluster file. */
 export function onAnyNode(find: NodeFinder): Finder {
@@ -24,7 +24,7 @@ export function onNodes(find: NodeFinder): Finder {
 }
 
 /** Runs `find` once, for a cluster-wide fault. */
-export function onCluster(find: (evidence: Evidence, matches: Matches) => Seen): Finder {
+export function onCluster(find: (evidence: Evidence, matches: Matches) => FinderResult): Finder {
   return (evidence, matches) => {
     const seen = find(evidence, matches);
     return seen && seen.evidence.length > 0 ? [seen] : [];
@@ -35,7 +35,7 @@ export function isUp({ reached }: NodeEvidence): boolean {
   return reached.kind === 'secure';
 }
 
-export function planesOf({ nodes }: Evidence): readonly NodeEvidence[] {
+export function controlPlaneEvidence({ nodes }: Evidence): readonly NodeEvidence[] {
   return nodes.filter(({ isControlPlane }) => isControlPlane);
 }
 
@@ -145,7 +145,7 @@ export const inVolumes: Finder = onNodes(({ facts }, _, matches) => ({
 }));
 
 /** Failed pulls of the installer, of services, of static pods and of other pods. */
-export function pullsOf(node: NodeEvidence, evidence: Evidence): readonly string[] {
+export function failedPulls(node: NodeEvidence, evidence: Evidence): readonly string[] {
   const pods = podsOf(evidence).filter((pod) => nodeNamed(evidence, pod.node ?? '') === node.name);
   return [
     ...[node.facts.install?.failure ?? ''].filter((failure) => /pull/i.test(failure)),
@@ -157,7 +157,7 @@ export function pullsOf(node: NodeEvidence, evidence: Evidence): readonly string
 }
 
 export const inPulls: Finder = onAnyNode((node, evidence, matches) => ({
-  evidence: lastQuotedLines(pullsOf(node, evidence).filter(matches)),
+  evidence: lastQuotedLines(failedPulls(node, evidence).filter(matches)),
 }));
 
 /** Reports findings of `ichor plan` as faults, with the same wording. */
@@ -195,7 +195,7 @@ export function either(...finders: readonly Finder[]): Finder {
 }
 
 /** The nodes, other than this one, for which `read` gives the same value. */
-export function twinsOf(
+export function nodesWithSameValue(
   node: NodeEvidence,
   { nodes }: Evidence,
   read: (one: NodeEvidence) => string | undefined,

@@ -86,7 +86,7 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
     reasons.push({ kind: 'version', from: tagOf(running.talos), to: tagOf(wanted.talos) });
   reasons.push(...contentReasons(running, wanted, extensions));
   const configured = running.configuredInstaller;
-  if (configured !== undefined && reasons.length > 0 && namesWanted(configured, wanted))
+  if (configured !== undefined && reasons.length > 0 && isDesiredInstaller(configured, wanted))
     reasons.push({ kind: 'config-only', configured });
   return {
     reasons,
@@ -156,7 +156,7 @@ function settingOf(argument: string): string {
   return /^(default_)?hugepages(z)?$/.test(key) ? 'hugepages' : key;
 }
 
-function namesWanted(configured: string, wanted: WantedImage): boolean {
+function isDesiredInstaller(configured: string, wanted: WantedImage): boolean {
   if (configured === wanted.installer) return true;
   const parsed = parseInstallerImage(configured);
   return parsed.kind === 'factory' && parsed.schematicId === wanted.schematicId && parsed.talos === tagOf(wanted.talos);

@@ -62,7 +62,7 @@ export function transportError(reason: unknown, what: string, signal?: AbortSign
       cause: reason,
       hint: 'Run the command again to continue; the downloaded part is kept.',
     });
-  return new IchorError('unreachable', `${what}: ${innermost(reason)}`, {
+  return new IchorError('unreachable', `${what}: ${rootCauseMessage(reason)}`, {
     cause: reason,
     hint: 'Check the network, the address and whether the factory is up.',
   });
@@ -89,7 +89,7 @@ function redirected(from: string, location: string): string {
 }
 
 /** undici says `fetch failed` and hides the reason in causes. */
-export function innermost(reason: unknown): string {
+export function rootCauseMessage(reason: unknown): string {
   let inner = reason;
   for (let depth = 0; depth < 5 && inner instanceof Error && inner.cause !== undefined; depth += 1) inner = inner.cause;
   return messageOf(inner);

@@ -2,7 +2,7 @@
 import { IchorError } from '../base/errors.ts';
 import { once } from '../base/once.ts';
 import { PROXY_HINT, type HttpProxy, type ProxyFor } from '../base/proxy.ts';
-import { innermost, type Fetch } from './http.ts';
+import { rootCauseMessage, type Fetch } from './http.ts';
 
 /** `ca`: PEM certificates that are trusted in place of the public CAs. */
 export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
@@ -18,7 +18,7 @@ export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
       return await fetch(url, { ...init, ...(await route) });
     } catch (reason) {
       if (init?.signal?.aborted === true) throw reason;
-      throw new IchorError('unreachable', `${url}, through the proxy ${proxy.origin}: ${innermost(reason)}`, {
+      throw new IchorError('unreachable', `${url}, through the proxy ${proxy.origin}: ${rootCauseMessage(reason)}`, {
         cause: reason,
         hint: PROXY_HINT,
       });

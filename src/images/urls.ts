@@ -73,7 +73,7 @@ export function installerImage(target: ImageTarget): string {
 }
 
 export function isPublicFactory(factory: string | undefined): boolean {
-  return factory === undefined || hostOf(checked(factory)) === hostOf(PUBLIC_FACTORY);
+  return factory === undefined || hostOf(validateFactoryUrl(factory)) === hostOf(PUBLIC_FACTORY);
 }
 
 export type InstallerReference =
@@ -113,15 +113,15 @@ export function parseInstallerImage(reference: string): InstallerReference {
 }
 
 function factoryBase(target: ImageTarget): string {
-  return checked(target.factory ?? PUBLIC_FACTORY);
+  return validateFactoryUrl(target.factory ?? PUBLIC_FACTORY);
 }
 
 function pxeBase(target: ImageTarget): string {
-  if (target.pxeFactory !== undefined) return checked(target.pxeFactory);
+  if (target.pxeFactory !== undefined) return validateFactoryUrl(target.pxeFactory);
   return isPublicFactory(target.factory) ? PUBLIC_PXE_FACTORY : factoryBase(target);
 }
 
-function checked(address: string): string {
+function validateFactoryUrl(address: string): string {
   const url = URL.canParse(address) ? new URL(address) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw new IchorError(

@@ -54,12 +54,12 @@ export async function inspectBalancer(
     unanswered: seen.length - answers.length,
     reached: [...reached],
     left: [...names.values()].filter((name) => !reached.has(name)),
-    strangers: [...new Set(strangers.map((found) => strangerText(found, endpoint.host)))],
+    strangers: [...new Set(strangers.map((found) => describeUnknownBackend(found, endpoint.host)))],
   };
 }
 
 /** Describes an unknown backend, omitting the names that every API server has. */
-function strangerText(
+function describeUnknownBackend(
   { names, isOurs }: { readonly names: readonly string[]; readonly isOurs: boolean },
   endpoint: string,
 ): string {

@@ -39,7 +39,7 @@ export function compareManifests(
 ): Promise<readonly ManifestStatus[]> {
   const kinds = new Kinds(server);
   return Promise.all(
-    manifests.filter(isKept).map(async (manifest) => (await compare(server, kinds, manifest, options)).look),
+    manifests.filter(shouldSync).map(async (manifest) => (await compare(server, kinds, manifest, options)).look),
   );
 }
 
@@ -51,7 +51,7 @@ export async function syncManifests(
 ): Promise<readonly string[]> {
   const kinds = new Kinds(server);
   const changed: string[] = [];
-  for (const manifest of manifests.filter(isKept)) {
+  for (const manifest of manifests.filter(shouldSync)) {
     const first = await compare(server, kinds, manifest, options);
     const isTaken = first.look.isCreated === true && first.change !== undefined;
     if (isTaken) await takeOverFields(server, first.change, options);
@@ -98,12 +98,17 @@ export async function restoreObjects(
   for (const manifest of manifests.filter((one) => names.includes(objectText(referenceOf(one))))) {
     const place = await kinds.addressOf(referenceOf(manifest), options);
     if (place === undefined || (await server.get(place, options)) !== undefined) continue;
-    await server.apply(place, ownedAs(TALOS_INVENTORY, manifest, place), { manager: 'talos', force: false }, options);
+    await server.apply(
+      place,
+      withInventoryAnnotation(TALOS_INVENTORY, manifest, place),
+      { manager: 'talos', force: false },
+      options,
+    );
   }
 }
 
 /** Skips kubelet bootstrap tokens, which a rotation replaces. */
-function isKept(manifest: Manifest): boolean {
+function shouldSync(manifest: Manifest): boolean {
   return manifest.kind !== 'Secret' || manifest['type'] !== 'bootstrap.kubernetes.io/token';
 }
 
@@ -171,7 +176,7 @@ async function compare(
   const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
   const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
   if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
-  const wanted = ownedAs(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
+  const wanted = withInventoryAnnotation(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
   const edits = await editsOf(server, place, wanted, options);
   if (edits !== undefined) return { look: { ...head, state: 'edited', why: edits } };
   const applied = await server.apply(place, wanted, { manager: 'talos', force: true, dryRun: true }, options);
@@ -190,7 +195,7 @@ function named<K extends string>(key: K, value: string | undefined): { readonly 
 }
 
 /** Adds the inventory annotation, without which the object would no longer count as owned by Talos. */
-function ownedAs(mark: string | undefined, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
+function withInventoryAnnotation(mark: string | undefined, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
   const annotations = { ...manifest.metadata.annotations, ...(mark === undefined ? {} : { [OWNING_INVENTORY]: mark }) };
   const { namespace: _, annotations: __, ...rest } = manifest.metadata;
   return {

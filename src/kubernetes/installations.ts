@@ -59,7 +59,8 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
 /** Finds the Application, Kustomization or HelmRelease that deploys an object. */
 export function deployerOf(object: LiveObject, candidates: readonly LiveObject[]): LiveObject | undefined {
   const owner = ownerOf(object, { isMarkEnough: true });
-  if (owner.kind === 'flux') return candidates.find((one) => one.kind === owner.by && placeOf(one) === owner.name);
+  if (owner.kind === 'flux')
+    return candidates.find((one) => one.kind === owner.by && namespacedName(one) === owner.name);
   if (owner.kind !== 'argocd') return undefined;
   return candidates.find(
     ({ kind, metadata: { name, namespace } }) =>
@@ -74,7 +75,7 @@ export function referredTo(
   candidates: readonly LiveObject[],
 ): LiveObject | undefined {
   const place = `${text(reference, 'namespace') ?? from.metadata.namespace}/${text(reference, 'name')}`;
-  return candidates.find((one) => one.kind === reference['kind'] && placeOf(one) === place);
+  return candidates.find((one) => one.kind === reference['kind'] && namespacedName(one) === place);
 }
 
 /** `Helm release web/shop`, `Deployment web/shop`. The objects of one release or add-on share a name. */
@@ -84,10 +85,10 @@ export function installationName({ object, owner }: Installation): string {
 }
 
 export function objectName(object: LiveObject): string {
-  return `${object.kind} ${placeOf(object)}`;
+  return `${object.kind} ${namespacedName(object)}`;
 }
 
-function placeOf({ metadata }: LiveObject): string {
+function namespacedName({ metadata }: LiveObject): string {
   return `${metadata.namespace}/${metadata.name}`;
 }
 

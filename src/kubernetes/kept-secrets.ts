@@ -15,12 +15,12 @@ export async function readKeptSecrets(
   );
   const found = new Map<string, LiveObject>();
   for (const pattern of patterns) {
-    const own = (secrets ?? []).filter((secret) => matches(pattern, placeOf(secret)));
+    const own = (secrets ?? []).filter((secret) => matches(pattern, namespacedName(secret)));
     if (own.length === 0)
       throw new IchorError('not-found', `the cluster has no Secret ${pattern}, and nothing was saved`, {
         hint: 'Write each entry of `keep.secrets` as NAMESPACE/NAME. `kubectl get secrets -A` lists all Secrets.',
       });
-    for (const secret of own) found.set(placeOf(secret), secret);
+    for (const secret of own) found.set(namespacedName(secret), secret);
   }
   const used = new Set([...found.values()].map(({ metadata }) => metadata.namespace));
   return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(portable);
@@ -31,7 +31,7 @@ function matches(pattern: string, place: string): boolean {
   return new RegExp(`^${parts.join('.*')}$`).test(place);
 }
 
-function placeOf({ metadata: { namespace = '', name } }: LiveObject): string {
+function namespacedName({ metadata: { namespace = '', name } }: LiveObject): string {
   return `${namespace}/${name}`;
 }
 

@@ -8,7 +8,7 @@ import { monotonic, type Clock } from '../base/system.ts';
 import type { LeaseServer } from './leases.ts';
 import type { Lease, LeaseTerms, NamespacedName } from './port.ts';
 
-export interface LeaseLockParts {
+export interface LeaseLockOptions {
   readonly clock: Clock;
   /** An API server that answers; undefined while none is known. */
   readonly session: () => LeaseServer | undefined;
@@ -29,7 +29,7 @@ export type LeaseAttempt =
 const DURATION_MS = 30_000;
 
 export class LeaseLock {
-  readonly #parts: LeaseLockParts;
+  readonly #parts: LeaseLockOptions;
   readonly #durationMs: number;
   /** Serialises calls, so that a renewal cannot collide with an attempt of the same process. */
   #last: Promise<unknown> = Promise.resolve();
@@ -40,7 +40,7 @@ export class LeaseLock {
   #latest: LeaseAttempt | undefined;
   #overrides = false;
 
-  constructor(parts: LeaseLockParts) {
+  constructor(parts: LeaseLockOptions) {
     this.#parts = parts;
     this.#durationMs = parts.durationMs ?? DURATION_MS;
   }

@@ -7,27 +7,27 @@ import { RECORDS } from './records.ts';
 
 const MOVES_FROM = RECORDS.movesFrom.name;
 
-export interface FormerPlace {
+export interface PreviousAddress {
   readonly address: string;
   /** The id of the boot in which the address was changed. */
   readonly bootId: string;
 }
 
-const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
+const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
 /** Undefined if the annotation is missing or malformed. */
-export function formerPlaceOf(annotations: Readonly<Record<string, string>>): FormerPlace | undefined {
+export function parsePreviousAddress(annotations: Readonly<Record<string, string>>): PreviousAddress | undefined {
   const [address, bootId, ...more] = (annotations[MOVES_FROM] ?? '').split(' ');
   return address === undefined || bootId === undefined || more.length > 0 ? undefined : { address, bootId };
 }
 
 /** An undefined `place` removes the annotation. */
-export async function noteFormerPlace(
+export async function recordPreviousAddress(
   objects: ObjectServer,
   name: string,
-  place: FormerPlace | undefined,
+  place: PreviousAddress | undefined,
   options: KubernetesCallOptions,
 ): Promise<void> {
   const value = place === undefined ? null : `${place.address} ${place.bootId}`;
-  await objects.merge(placeOf(name), { metadata: { annotations: { [MOVES_FROM]: value } } }, options);
+  await objects.merge(nodeAddress(name), { metadata: { annotations: { [MOVES_FROM]: value } } }, options);
 }

@@ -12,7 +12,7 @@ import { RECORDS } from './records.ts';
 const PAUSED = RECORDS.paused.name;
 const PAUSED_BY = RECORDS.pausedBy.name;
 
-interface Level {
+interface PausableKind {
   readonly kind: string;
   readonly apiVersion: string;
   readonly plural: string;
@@ -23,7 +23,7 @@ interface Level {
 }
 
 /** Listed in resume order, parents last. */
-const LEVELS: readonly Level[] = [
+const PAUSABLE_KINDS: readonly PausableKind[] = [
   {
     kind: 'HelmRelease',
     apiVersion: 'helm.toolkit.fluxcd.io/v2',
@@ -56,7 +56,7 @@ const LEVELS: readonly Level[] = [
 ];
 
 interface Manager {
-  readonly level: Level;
+  readonly level: PausableKind;
   readonly object: LiveObject;
 }
 
@@ -115,8 +115,8 @@ export async function pausedGitOps(
 }
 
 async function pausedObjects(objects: ObjectServer, options: KubernetesCallOptions): Promise<readonly Manager[]> {
-  const lists = await Promise.all(LEVELS.map((level) => objects.list(level, options)));
-  return LEVELS.flatMap((level, index) =>
+  const lists = await Promise.all(PAUSABLE_KINDS.map((level) => objects.list(level, options)));
+  return PAUSABLE_KINDS.flatMap((level, index) =>
     (lists[index] ?? []).flatMap((object) => (annotationOf(object) === undefined ? [] : { level, object })),
   );
 }
@@ -147,7 +147,7 @@ async function managerOf(
   const owner = ownerOf(managed, { isMarkEnough: true });
   if (owner.kind === 'flux') return find(objects, owner.by, owner.name, options);
   if (owner.kind !== 'argocd') return undefined;
-  const level = LEVELS.find(({ kind }) => kind === 'Application');
+  const level = PAUSABLE_KINDS.find(({ kind }) => kind === 'Application');
   // An Application outside Argo CD's namespace is tracked as NAMESPACE_NAME.
   const object = (level === undefined ? [] : await objects.list(level, options)).find(({ metadata }) =>
     [metadata.name, `${metadata.namespace}_${metadata.name}`].includes(owner.application),
@@ -161,7 +161,7 @@ async function find(
   place: string,
   options: KubernetesCallOptions,
 ): Promise<Manager | undefined> {
-  const level = LEVELS.find((one) => one.kind === kind);
+  const level = PAUSABLE_KINDS.find((one) => one.kind === kind);
   const [namespace = '', name = ''] = place.split('/');
   if (level === undefined || name === '') return undefined;
   const { apiVersion, plural } = level;
@@ -169,22 +169,22 @@ async function find(
   return object === undefined ? undefined : { level, object };
 }
 
-function isPaused({ kind, paused }: Level, value: unknown): boolean {
+function isPaused({ kind, paused }: PausableKind, value: unknown): boolean {
   if (kind === 'Application') return value === null || (isRecord(value) && value['enabled'] === false);
   return value === paused;
 }
 
-function valueOf({ path: [field, inner] }: Level, object: LiveObject): unknown {
+function valueOf({ path: [field, inner] }: PausableKind, object: LiveObject): unknown {
   const spec = map(object, 'spec');
   return (inner === undefined ? spec[field] : map(spec, field)[inner]) ?? null;
 }
 
-function savedPart({ path: [field] }: Level, object: LiveObject): unknown {
+function savedPart({ path: [field] }: PausableKind, object: LiveObject): unknown {
   return map(object, 'spec')[field] ?? null;
 }
 
 /** The saved value as a merge patch: null removes a field that was absent. */
-function restored({ path: [, inner] }: Level, saved: unknown): unknown {
+function restored({ path: [, inner] }: PausableKind, saved: unknown): unknown {
   if (inner === undefined || !isRecord(saved)) return saved ?? null;
   return { [inner]: saved[inner] ?? null };
 }
@@ -201,10 +201,10 @@ function savedBefore(object: LiveObject): unknown {
   }
 }
 
-function addressOf({ apiVersion, plural }: Level, { metadata: { namespace, name } }: LiveObject): ObjectAddress {
+function addressOf({ apiVersion, plural }: PausableKind, { metadata: { namespace, name } }: LiveObject): ObjectAddress {
   return { apiVersion, plural, name, ...(namespace === undefined ? {} : { namespace }) };
 }
 
-function nameOf({ kind }: Level, { metadata: { namespace = '', name } }: LiveObject): string {
+function nameOf({ kind }: PausableKind, { metadata: { namespace = '', name } }: LiveObject): string {
   return `${kind} ${namespace}/${name}`;
 }

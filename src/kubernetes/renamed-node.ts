@@ -2,7 +2,7 @@
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
 import { map, objects, text, texts } from './objects.ts';
 
-const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
+const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
 /** Copies the labels and taints that `to` lacks from `from`, then deletes `from`. Rejects with `world-moved` if `to` changes meanwhile. */
 export async function inheritNode(
@@ -11,25 +11,28 @@ export async function inheritNode(
   to: string,
   options: KubernetesCallOptions,
 ): Promise<void> {
-  const [former, present] = await Promise.all([server.get(placeOf(from), options), server.get(placeOf(to), options)]);
+  const [former, present] = await Promise.all([
+    server.get(nodeAddress(from), options),
+    server.get(nodeAddress(to), options),
+  ]);
   if (former === undefined || present === undefined) return;
   const labels = missingLabels(former, present);
   const taints = missingTaints(former, present);
   if (Object.keys(labels).length + taints.length > 0)
     await server.merge(
-      placeOf(to),
+      nodeAddress(to),
       {
         metadata: { resourceVersion: present.metadata.resourceVersion, labels },
         ...(taints.length === 0 ? {} : { spec: { taints: [...taintsOf(present), ...taints] } }),
       },
       options,
     );
-  await server.remove(placeOf(from), former.metadata.uid, options);
+  await server.remove(nodeAddress(from), former.metadata.uid, options);
 }
 
 function missingLabels(former: LiveObject, present: LiveObject): Readonly<Record<string, string>> {
   const own = texts(map(present, 'metadata'), 'labels');
-  const made = madeByTalos(former, 'labels');
+  const made = keysOwnedByTalos(former, 'labels');
   return Object.fromEntries(
     Object.entries(texts(map(former, 'metadata'), 'labels')).filter(
       ([key]) => !made.has(key) && own[key] === undefined,
@@ -40,7 +43,7 @@ function missingLabels(former: LiveObject, present: LiveObject): Readonly<Record
 /** Skips condition taints such as `node.kubernetes.io/unreachable`, which Kubernetes manages. */
 function missingTaints(former: LiveObject, present: LiveObject): readonly unknown[] {
   const keys = new Set(taintsOf(present).map((taint) => text(taint, 'key')));
-  const made = madeByTalos(former, 'taints');
+  const made = keysOwnedByTalos(former, 'taints');
   return taintsOf(former).filter((taint) => {
     const key = text(taint, 'key') ?? '';
     return !key.startsWith('node.kubernetes.io/') && !made.has(key) && !keys.has(key);
@@ -52,7 +55,7 @@ function taintsOf(node: LiveObject): ReturnType<typeof objects> {
 }
 
 /** Talos lists the keys that come from the config, which the new Node gets by itself (siderolabs/talos k8s/node_apply.go). */
-function madeByTalos({ metadata }: LiveObject, kind: 'labels' | 'taints'): ReadonlySet<string> {
+function keysOwnedByTalos({ metadata }: LiveObject, kind: 'labels' | 'taints'): ReadonlySet<string> {
   try {
     const keys: unknown = JSON.parse(metadata.annotations?.[`talos.dev/owned-${kind}`] ?? '[]');
     return new Set(Array.isArray(keys) ? keys.map(String) : []);

@@ -20,7 +20,7 @@ export type InspectServer = (
   signal: AbortSignal,
 ) => Promise<ServerCertificateInfo | undefined>;
 
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 
 export function createServerInspector(parts: {
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export function createServerInspector(parts: {
   return async (host, port, signal) => {
     const target = parts.dialer.dial(host, port);
     if (target === undefined) return undefined;
-    const deadline = withDeadline(parts.clock, PATIENCE_MS, signal);
+    const deadline = withDeadline(parts.clock, TIMEOUT_MS, signal);
     try {
       const tunnel = await parts.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
       if (tunnel === null) return undefined;

@@ -49,7 +49,7 @@ export function openSockets(
     clients.set(key, client);
     return client;
   };
-  const turns = new SocketTurns();
+  const turns = new RequestLimiter();
   return {
     async send({ method, path, body, contentType = 'application/json' }, signal, onProgress) {
       // Resolve the address on every call: a simulated VIP can move while connections to its old holder stay open.
@@ -69,7 +69,7 @@ export function openSockets(
 }
 
 /** Limits the calls in flight. A queued call does not time out while the server is answering others. */
-class SocketTurns {
+class RequestLimiter {
   readonly #waiting = new Set<{ readonly start: () => void; readonly onProgress: () => void }>();
   #free = SOCKETS;
 

@@ -25,7 +25,7 @@ import { powerObservationPass } from '../observe/observer/power-look.ts';
 import { removedObjectsPass } from '../observe/observer/removed-objects.ts';
 import { separateEtcdsPass } from '../observe/observer/separate-etcds.ts';
 import { suspendedBudgetsPass } from '../observe/observer/suspended-budgets.ts';
-import type { PowerOf } from '../providers/power/machines.ts';
+import type { PowerLookup } from '../providers/power/machines.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Journal } from '../store/journal.ts';
 import type { LockStore } from '../store/lock.ts';
@@ -57,7 +57,7 @@ export interface LifecycleParts extends StatusParts {
   readonly secretsMade?: Promise<void>;
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
-  readonly powerOf?: PowerOf;
+  readonly powerOf?: PowerLookup;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean;
   /** Gets every event, in order. */

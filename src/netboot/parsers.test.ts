@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import '../../test/support/seed.ts';
 import { runIpxe } from '../sim/firmware/ipxe.ts';
 import { answerDhcp } from './dhcp/answer.ts';
-import { answerFully } from './dhcp/full.ts';
+import { answerLeaseRequest } from './dhcp/full.ts';
 import { LeaseBook, ipv4ToNumber } from './dhcp/leases.ts';
 import { OPTION, parseDhcpMessage, serializeDhcpMessage, type DhcpMessage } from './dhcp/message.ts';
 import { readMatchboxTree } from './existing/matchbox-tree.ts';
@@ -85,7 +85,7 @@ describe('DHCP', () => {
           if (isChosen) options.set(OPTION.serverIdentifier, Uint8Array.of(10, 0, 4, 2));
           const chaddr = Uint8Array.of(0, 0x23, 0x24, 0, 0, machine);
           const message = { ...parsed, op: 1, hardwareType: 1, chaddr, ciaddr, options };
-          const answer = answerFully({ message, server, book, network });
+          const answer = answerLeaseRequest({ message, server, book, network });
           if (type === 7 || type === 4)
             for (const [address, { mac }] of holders) if (mac.endsWith(String(machine))) holders.delete(address);
           if (answer.kind === 'silent') continue;

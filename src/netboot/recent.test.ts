@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Recent } from './recent.ts';
+import { ExpiringMap } from './recent.ts';
 
 test('forgets what is old, and the oldest when there are too many', () => {
-  const recent = new Recent<number>(1_000, 2);
+  const recent = new ExpiringMap<number>(1_000, 2);
   recent.set('a', 1, 0);
   recent.set('b', 2, 10);
   recent.set('a', 3, 20);

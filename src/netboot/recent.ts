@@ -1,5 +1,5 @@
 /** A map with expiry and a size limit, for data about machines. Anybody on the network can fake any number of machines. */
-export class Recent<Value> {
+export class ExpiringMap<Value> {
   readonly #keepMs: number;
   readonly #most: number;
   /** Entries in the order they were last set, oldest first. */

@@ -7,7 +7,7 @@ import { systemRandom } from '../base/system.ts';
 import { createAuthority } from './authority.ts';
 import { fingerprintOfDer, inspectCertificate, isIssuedBy, keyMatchesCertificate } from './inspect.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate, issueTalosClientCertificate } from './issue.ts';
-import { keyForNode } from './keys.ts';
+import { toOpenSslPem } from './keys.ts';
 import type { PemPair } from './pem.ts';
 
 const bundleText = readFileSync(new URL('../../test/fixtures/secrets/d-contract-1.14.yaml', import.meta.url), 'utf8');
@@ -116,7 +116,7 @@ function handshake(
   return new Promise((resolve, reject) => {
     const listener = createServer({
       cert: server.crt,
-      key: keyForNode(server.key),
+      key: toOpenSslPem(server.key),
       ca: authority.crt,
       requestCert: true,
       minVersion: 'TLSv1.3',
@@ -131,7 +131,7 @@ function handshake(
         servername: 'cp-1',
         ca: authority.crt,
         cert: client.crt,
-        key: keyForNode(client.key),
+        key: toOpenSslPem(client.key),
       });
       socket.once('error', reject);
       socket.once('secureConnect', async () => {

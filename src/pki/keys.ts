@@ -56,7 +56,7 @@ export function readPrivateKey(pem: string): KeyObject {
 }
 
 /** The same key under a label that OpenSSL knows: Node's TLS refuses `ED25519 PRIVATE KEY`, whose body is PKCS#8. */
-export function keyForNode(pem: string): string {
+export function toOpenSslPem(pem: string): string {
   return pem.replaceAll('ED25519 PRIVATE KEY-----', 'PRIVATE KEY-----');
 }
 

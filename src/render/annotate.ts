@@ -1,6 +1,6 @@
 /** Annotates a rendered config: each value that is not a Talos default gets a comment naming its source. */
 import { isCollection, isMap, isPair, isScalar, LineCounter, parseAllDocuments } from 'yaml';
-import { setterOf, type ConfigLayer, type DocumentName, type Replay } from './provenance.ts';
+import { findSourceLayer, type ConfigLayer, type DocumentName, type Replay } from './provenance.ts';
 
 /** Adds only comments, so the config's meaning is unchanged. */
 export function annotate(config: string, replayed: Replay): string {
@@ -22,7 +22,7 @@ export function settersByLine(config: string, replayed: Replay): ReadonlyMap<num
   for (const document of 'empty' in documents ? [] : documents) {
     const name = nameOf(document);
     for (const { path, offset } of leavesOf(document.contents, [])) {
-      const [layer, { line }] = [setterOf(replayed, name, path), counter.linePos(offset)];
+      const [layer, { line }] = [findSourceLayer(replayed, name, path), counter.linePos(offset)];
       if (layer !== undefined && (layer.kind !== 'talos' || !setters.has(line))) setters.set(line, layer);
     }
   }

@@ -1,6 +1,6 @@
 /** Renders a node in the config form of an earlier Talos, which an upgraded node keeps. */
 import { IchorError } from '../base/errors.ts';
-import { futurePatchOf, isBeyondTables, tablesOf } from '../catalog/versions.ts';
+import { futurePatchOf, isBeyondTables, releaseWithTables } from '../catalog/versions.ts';
 import type { NodeSpec } from '../spec/model.ts';
 import { noticesOf } from '../talos/documents/decode.ts';
 import type { RenderedNode } from './renderer.ts';
@@ -12,6 +12,7 @@ import type { RenderedNode } from './renderer.ts';
 export function renderInFormOf(talos: string, node: NodeSpec, render: (node: NodeSpec) => RenderedNode): RenderedNode {
   if (talos === node.talos || !isBeyondTables(node.talos)) return render({ ...node, talos });
   const form = render({ ...node, talos: futurePatchOf(talos) });
-  if (form.notices.length <= noticesOf(form.config, futurePatchOf(tablesOf(node.talos).minor)).length) return form;
+  if (form.notices.length <= noticesOf(form.config, futurePatchOf(releaseWithTables(node.talos).minor)).length)
+    return form;
   throw new IchorError('invalid-input', `the config of ${node.name} has settings that Talos ${talos} does not know`);
 }

@@ -7,7 +7,7 @@ import {
   etcdAsFields,
   isEtcdDocument,
   isEtcdKind,
-  takesEtcdDocuments,
+  supportsEtcdDocuments,
 } from '../talos/etcd-documents.ts';
 import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
 
@@ -18,7 +18,7 @@ type Documents = readonly ConfigDocument[];
  * fields.
  */
 export function etcdFormForPatch(documents: Documents, patch: string, talos: string): Documents {
-  if (!takesEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
+  if (!supportsEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
   const deletes = patch.includes('$patch') && configValues(patch)?.some(isEtcdDocument) === true;
   return converted(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
 }
@@ -28,7 +28,7 @@ export function etcdFormForPatch(documents: Documents, patch: string, talos: str
  * if a patch uses one.
  */
 export function finalEtcdForm(documents: Documents, talos: string): Documents {
-  if (!takesEtcdDocuments(talos)) return documents;
+  if (!supportsEtcdDocuments(talos)) return documents;
   const isPatched = documents.some(({ documentKind }) => isEtcdKind(documentKind));
   return isPatched || compareVersions(talos, '1.15.0') >= 0 ? converted(documents, etcdAsDocuments, talos) : documents;
 }

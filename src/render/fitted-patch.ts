@@ -12,7 +12,7 @@ const SCHEDULING = ['allowSchedulingOnControlPlanes', 'allowSchedulingOnMasters'
 const TAINT = 'node-role.kubernetes.io/control-plane';
 
 /** Returns the text unchanged if no field needs adapting. */
-export function fittedPatch(text: string, met: readonly ConfigDocument[], context: WriteContext): string {
+export function adaptLegacyFields(text: string, met: readonly ConfigDocument[], context: WriteContext): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
   const documents = [...parseAllDocuments(text)];
   const legacy = documents.find((document) => document.errors.length === 0 && !document.has('kind'));

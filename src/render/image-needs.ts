@@ -2,7 +2,7 @@
  * The machine config that a node's image depends on: hardware modules and sysctls, and the settings of features with an extension. An
  * extension service blocks the boot until its document exists, so these settings must accompany the image.
  */
-import { tablesOf } from '../catalog/versions.ts';
+import { releaseWithTables } from '../catalog/versions.ts';
 import type { Feature } from '../spec/model.ts';
 import { featureImage } from '../spec/node-features.ts';
 import type { RenderInput } from './layers.ts';
@@ -14,7 +14,7 @@ import { hardwareSettings } from './settings/hardware.ts';
 export function imageNeeds(input: RenderInput, talos: string): readonly Fragment[] {
   const { cluster, image, features } = input;
   const node = { ...input.node, talos };
-  const minor = tablesOf(talos).minor;
+  const minor = releaseWithTables(talos).minor;
   const withImage = { ...cluster, features: cluster.features.filter((feature) => bringsExtension(input, feature)) };
   return [
     ...hardwareSettings(node, image, minor),

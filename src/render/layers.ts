@@ -3,7 +3,7 @@
  * node level (docs/design/02). This is pure data; see `render.ts` for merging and `provenance.ts` for origins.
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
-import { tablesOf, type TalosMinor } from '../catalog/versions.ts';
+import { releaseWithTables, type TalosMinor } from '../catalog/versions.ts';
 import { kubeletImage } from '../talos/generate/images.ts';
 import { deletedKinds } from './deleted-documents.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
@@ -46,7 +46,7 @@ export interface Layers {
 
 export function layersOf(input: RenderInput): Layers {
   const { cluster, node, bundle } = input;
-  const minor = tablesOf(node.talos).minor;
+  const minor = releaseWithTables(node.talos).minor;
   const base = documentsFor(generateInput(cluster, node, bundle), node.role);
   return { minor, base, settings: settingsOf(input, minor), patches: filledPatches(node, input.features) };
 }

@@ -1,6 +1,6 @@
 /** Detects settings that a config has as v1alpha1 fields although Talos 1.12 and later have documents for them. */
 import { fieldsOf, textField } from '../base/record.ts';
-import { endsDefaultDhcp } from '../talos/effective/entries.ts';
+import { disablesDefaultDhcp } from '../talos/effective/entries.ts';
 import { valueAt } from '../talos/effective/words.ts';
 
 /** Settings that Talos 1.12 and later take as fields and as documents. Other tools still write the fields. */
@@ -26,5 +26,5 @@ export function legacyFieldsIn(documents: readonly unknown[]): readonly LegacyFi
 
 /** Documents that take the place of `machine.network.interfaces`. */
 export function isLinkKind(kind: string): boolean {
-  return endsDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
+  return disablesDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
 }

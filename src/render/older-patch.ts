@@ -12,7 +12,7 @@ import { excludesField } from '../talos/validate/rules/conflicts.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { deletedKinds, deletesAnything } from './deleted-documents.ts';
-import { fittedPatch } from './fitted-patch.ts';
+import { adaptLegacyFields } from './fitted-patch.ts';
 
 /** A patch field, and the document kinds that can replace it. */
 export interface MovedField {
@@ -52,7 +52,7 @@ export class OlderPatches {
     asDocument?: FormChoice,
   ): string | undefined {
     if (!isAtLeastMinor(this.#context.minor, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
-    const text = fittedPatch(written, met, this.#context);
+    const text = adaptLegacyFields(written, met, this.#context);
     // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
     const keepsWords = deletesAnything({ patches });
     const deleted = deletedKinds({ patches });

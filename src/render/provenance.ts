@@ -106,7 +106,7 @@ export function replay(input: RenderInput): Replay {
 }
 
 /** The layer that gave the leaf its value. */
-export function setterOf(
+export function findSourceLayer(
   { snapshots }: Replay,
   document: DocumentName,
   path: readonly (string | number)[],

@@ -8,7 +8,7 @@ import type { Setting } from './setting.ts';
 type Path = readonly (string | number)[];
 
 /** The sections of a `links` entry that hold raw Talos keys, which only Talos' tables can validate. */
-const PARTS = [[], ['bond'], ['bridge'], ['wireguard']];
+const RAW_LINK_SECTIONS = [[], ['bond'], ['bridge'], ['wireguard']];
 
 /** Maps keys used by other network tools to their equivalents here. */
 const KEY_SUGGESTIONS: Readonly<Record<string, string>> = {
@@ -46,7 +46,7 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
   const { problems } = decodeDocuments(renderFragments(fragments), node.talos);
   const problem = problems.find(({ path }) => typeof path.at(-1) === 'string');
   if (problem === undefined) return undefined;
-  const where = placeInLinks(cluster, node, problem.path) ?? cluster.originOf(from)?.where;
+  const where = positionInLinks(cluster, node, problem.path) ?? cluster.originOf(from)?.where;
   const key = String(problem.path.at(-1));
   const hint = Object.hasOwn(KEY_SUGGESTIONS, key) ? `Write \`${KEY_SUGGESTIONS[key]}\`.` : problem.hint;
   return new IchorError('invalid-input', `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key there`, {
@@ -56,10 +56,10 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
 }
 
 /** Finds the position of the longest suffix of `path` that exists under one of the node's links or VLANs. */
-function placeInLinks(cluster: Cluster, node: NodeSpec, path: Path): SourcePosition | undefined {
+function positionInLinks(cluster: Cluster, node: NodeSpec, path: Path): SourcePosition | undefined {
   for (const start of path.keys())
     for (const [index, { vlans }] of node.links.entries())
-      for (const part of [...PARTS, ...vlans.map((_, vlan) => ['vlans', vlan])]) {
+      for (const part of [...RAW_LINK_SECTIONS, ...vlans.map((_, vlan) => ['vlans', vlan])]) {
         const origin = cluster.originOf(['nodes', node.name, 'links', index, ...part, ...path.slice(start)]);
         if (origin?.where !== undefined) return origin.where;
       }

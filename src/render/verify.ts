@@ -12,7 +12,7 @@ import { pathText, type ConfigFinding } from '../talos/documents/finding.ts';
 import type { ValidationMode } from '../talos/validate/rule.ts';
 import { validateWritten } from '../talos/validate/validate.ts';
 import type { RenderInput } from './layers.ts';
-import { replay, setterOf, type DocumentName, type Replay } from './provenance.ts';
+import { replay, findSourceLayer, type DocumentName, type Replay } from './provenance.ts';
 import type { RenderedNode } from './renderer.ts';
 
 type Path = readonly (string | number)[];
@@ -38,16 +38,20 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
       'talos-warns',
     ),
     ...told([...doubts, ...verdict.notices], 'warning', 'newer-than-ichor'),
-    ...unfilledOf(input, rendered, places),
+    ...findUnfilledPlaceholders(input, rendered, places),
   ];
 }
 
 /** Runs only the placeholder check of `verifyNode`, which is very cheap if there are no placeholders. */
 export function unfilledValues(input: RenderInput, rendered: RenderedNode): readonly Finding[] {
-  return unfilledOf(input, rendered, new SourceLocator(input));
+  return findUnfilledPlaceholders(input, rendered, new SourceLocator(input));
 }
 
-function unfilledOf({ cluster, node }: RenderInput, rendered: RenderedNode, places: SourceLocator): readonly Finding[] {
+function findUnfilledPlaceholders(
+  { cluster, node }: RenderInput,
+  rendered: RenderedNode,
+  places: SourceLocator,
+): readonly Finding[] {
   if (!mayBeUnfilled(rendered.config)) return [];
   return rendered.documents.flatMap((document) =>
     unfilledIn(document.value, cluster.literal).map((one) =>
@@ -107,7 +111,7 @@ class SourceLocator {
   where(document: DocumentName, path: Path): SourcePosition | undefined {
     this.#replay ??= replay(this.#input);
     for (let length = path.length; length >= 0; length -= 1) {
-      const setter = setterOf(this.#replay, document, path.slice(0, length));
+      const setter = findSourceLayer(this.#replay, document, path.slice(0, length));
       if (setter === undefined) continue;
       if (setter.kind === 'patch') return this.#inPatch(document, path) ?? setter.origin.where;
       return setter.kind === 'spec' ? setter.origin?.where : undefined;

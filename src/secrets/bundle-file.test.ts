@@ -5,13 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemRandom } from '../base/system.ts';
 import { generateIdentity } from './age.ts';
 import { type Identities } from './identities.ts';
-import {
-  createBundle,
-  draftBundle,
-  loadBundle,
-  loadBundleThatExists,
-  type CreateBundleOptions,
-} from './bundle-file.ts';
+import { createBundle, draftBundle, loadBundle, loadRequiredBundle, type CreateBundleOptions } from './bundle-file.ts';
 import { parseBundle, renderBundle } from './bundle.ts';
 import { createRedactor, secretValuesOf } from './redact.ts';
 import { decryptSops } from './sops/file.ts';
@@ -184,7 +178,7 @@ describe('a bundle that is loaded', () => {
     const nobody = async (): Promise<Identities> => ({ keys: [], looked: ['SOPS_AGE_KEY (no key)'] });
 
     await expect(loadBundle({ path, identities: nobody })).rejects.toMatchObject({ code: 'secret-unavailable' });
-    await expect(loadBundleThatExists({ path: join(folder, 'none.yaml'), identities })).rejects.toMatchObject({
+    await expect(loadRequiredBundle({ path: join(folder, 'none.yaml'), identities })).rejects.toMatchObject({
       code: 'not-found',
     });
     expect(await loadBundle({ path: join(folder, 'none.yaml'), identities })).toBeUndefined();

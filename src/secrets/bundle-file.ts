@@ -178,7 +178,7 @@ function existsAlready(path: string): IchorError {
 }
 
 /** As `loadBundle`, but a missing file is an error. */
-export async function loadBundleThatExists(options: LoadBundleOptions): Promise<LoadedBundle> {
+export async function loadRequiredBundle(options: LoadBundleOptions): Promise<LoadedBundle> {
   const loaded = await loadBundle(options);
   if (loaded !== undefined) return loaded;
   throw new IchorError('not-found', `there is no secrets bundle at ${options.path}`, {

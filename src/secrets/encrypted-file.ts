@@ -100,7 +100,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
 
 /** Re-encrypts a file with a new key. Unless recipients are given, a SOPS file keeps its own and an age file uses those of `.sops.yaml`. */
 export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipients' | 'unlisted', readonly string[]>> {
-  return changeOpened(options, async (identities) => {
+  return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const content = readBytes(path);
     if (isAgeFile(content)) {
@@ -125,7 +125,7 @@ export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipien
  * changed.
  */
 export function updateRecipients(options: ChangeFileOptions): Promise<boolean> {
-  return changeOpened(options, async (identities) => {
+  return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
     const { recipients } = await encryptionOf(options);
@@ -142,7 +142,7 @@ export function setFileValue(
   keys: readonly string[],
   value: string,
 ): Promise<void> {
-  return changeOpened(options, async (identities) => {
+  return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
     await replacePrivateFile(
@@ -153,7 +153,7 @@ export function setFileValue(
 }
 
 /** Loads the keys before taking the lock, so that a passphrase prompt does not block other commands. */
-async function changeOpened<Result>(
+async function withKeysAndLock<Result>(
   { path, identities }: Pick<ChangeFileOptions, 'path' | 'identities'>,
   change: (identities: Identities) => Promise<Result>,
 ): Promise<Result> {

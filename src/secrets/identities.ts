@@ -40,7 +40,7 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
     add(path, () => sources.readFile(path));
   }
   const found: Found[] = [];
-  for (const place of places) found.push(await lookIn(place));
+  for (const place of places) found.push(await readKeySource(place));
   return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ told }) => told) };
 }
 
@@ -60,7 +60,7 @@ interface Found {
   readonly told: string;
 }
 
-async function lookIn({ name, read }: KeySource): Promise<Found> {
+async function readKeySource({ name, read }: KeySource): Promise<Found> {
   let text: string | undefined;
   try {
     text = await read();

@@ -3,7 +3,7 @@ import { IchorError } from '../base/errors.ts';
 import type { Random } from '../base/system.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { encryptAge } from './age.ts';
-import { loadBundleThatExists, type LoadBundleOptions } from './bundle-file.ts';
+import { loadRequiredBundle, type LoadBundleOptions } from './bundle-file.ts';
 import { renderBundle } from './bundle.ts';
 import { withFileEditLock } from './change-alone.ts';
 import { readOptionalFile, replacePrivateFile } from './private-file.ts';
@@ -22,7 +22,7 @@ export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
 export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after: SecretsBundle): Promise<void> {
   const { path } = file;
   return withFileEditLock(path, async () => {
-    const { bundle } = await loadBundleThatExists(file);
+    const { bundle } = await loadRequiredBundle(file);
     if (renderBundle(bundle) === renderBundle(after)) return;
     if (renderBundle(bundle) !== renderBundle(before))
       throw new IchorError('world-moved', `${path} was changed while this run used it`, {

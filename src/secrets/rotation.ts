@@ -63,7 +63,7 @@ function presentSecret(bundle: SecretsBundle, name: SecretName): SecretValue {
 }
 
 /** The unfinished rotations. */
-export function changesOf(bundle: SecretsBundle): readonly SecretChange[] {
+export function pendingRotations(bundle: SecretsBundle): readonly SecretChange[] {
   return SECRET_NAMES.flatMap((name) => {
     const next = bundle.ichor?.rotation?.next[name];
     if (next === undefined) return [];
@@ -87,7 +87,7 @@ export function skipOthers(bundle: SecretsBundle, ids: readonly string[]): Secre
   const { rotation } = bundle.ichor ?? {};
   const skipped = [
     ...(rotation?.skipped ?? []),
-    ...changesOf(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name)),
+    ...pendingRotations(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name)),
   ];
   return limitRotation(
     { ...bundle, ichor: { ...bundle.ichor, ...(rotation && { rotation: { ...rotation, skipped } }) } },
@@ -105,7 +105,7 @@ function limitRotation(bundle: SecretsBundle, ids: readonly string[]): SecretsBu
 
 /** Replaces the old secrets with the new ones. Retired keys listed in `ids` are removed. */
 export function finishRotation(bundle: SecretsBundle, ids: readonly string[], now: Date): SecretsBundle {
-  const changes = changesOf(bundle);
+  const changes = pendingRotations(bundle);
   let result = limitRotation(
     bundle,
     changes.flatMap(({ id }) => (ids.includes(id) ? [] : id)),

@@ -217,7 +217,11 @@ function disksFor(node: NodeSpec, isVm: boolean, place: DiskSeed): readonly Disk
     if (found === undefined) {
       disks.push(diskFor(volume.disk, { isVm, bytes: bytes * 1.05 + GIB, number: disks.length, ...place }));
       selectors.push(volume.disk);
-    } else disks[fits] = { ...found, sizeBytes: Math.ceil(sizeWanted(selectors[fits] ?? {}, found.sizeBytes + bytes)) };
+    } else
+      disks[fits] = {
+        ...found,
+        sizeBytes: Math.ceil(sizeMatchingSelector(selectors[fits] ?? {}, found.sizeBytes + bytes)),
+      };
   }
   return disks;
 }
@@ -268,7 +272,7 @@ function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }:
     name,
     transport,
     ...(isLink && path !== undefined ? { links: [path] } : {}),
-    sizeBytes: Math.ceil(sizeWanted(selector, bytes)),
+    sizeBytes: Math.ceil(sizeMatchingSelector(selector, bytes)),
     model: fill(selector.model) ?? (transport === 'virtio' ? 'QEMU HARDDISK' : 'SIMULATED SSD'),
     rotational: selector.type === 'hdd',
     ...(transport === 'virtio' && selector.serial === undefined ? {} : { serial }),
@@ -306,7 +310,7 @@ function transportOf(selector: DiskSelector, isVm: boolean): DiskDefinition['tra
 }
 
 /** A size that the selector's comparison accepts. */
-function sizeWanted(selector: DiskSelector, bytes: number): number {
+function sizeMatchingSelector(selector: DiskSelector, bytes: number): number {
   const match = /^\s*(==|>=|<=|>|<)?\s*(.+)$/.exec(selector.size ?? '');
   const wanted = sizeOf(match?.[2]);
   if (wanted === undefined) return bytes;

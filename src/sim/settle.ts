@@ -6,7 +6,7 @@ import type { Simulation } from './simulation.ts';
 
 const POLL_MS = 1_000;
 /** The deadline, as a multiple of the quiet period. */
-const MOST_PERIODS = 30;
+const MAX_QUIET_PERIODS = 30;
 
 /**
  * Resolves when no machine has changed for longer than the slowest latency, and rejects if machines keep changing, as in a reboot loop.
@@ -27,7 +27,7 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
     }
     const changing = [...lastChanges].flatMap(([name, { at }]) => (now - at > quietMs ? [] : name));
     if (changing.length === 0) return;
-    if (now - startedAt >= MOST_PERIODS * quietMs)
+    if (now - startedAt >= MAX_QUIET_PERIODS * quietMs)
       throw new IchorError(
         'deadline',
         `the simulation has not settled after ${renderDuration(now - startedAt)}; still changing: ${changing.join(', ')}`,

@@ -117,7 +117,7 @@ class SimulationCore {
   /** Each machine's last view, reused while the machine and its cluster are unchanged. */
   readonly #views = new Map<string, MachineView>();
   readonly #jobs = new JobQueue();
-  readonly #read = rememberingReader();
+  readonly #read = memoizedConfigReader();
   readonly #pull: (reference: string) => PulledImage;
 
   constructor(options: SimulationOptions) {
@@ -140,7 +140,7 @@ class SimulationCore {
     this.simulation = {
       clock: options.clock,
       latencies: this.#latencies,
-      validator: rememberingVerdicts(options.validator ?? validateConfigText),
+      validator: memoizedValidator(options.validator ?? validateConfigText),
       faults: createFaultBook(options.faults ?? []),
       etcdSnapshot: options.etcdSnapshot,
       imageSource: options.imageSource ?? (async () => undefined),
@@ -324,14 +324,14 @@ function isViewCurrent(view: MachineView, world: World): boolean {
 }
 
 /** Memoizes validation by config text, version and mode, because each config is validated for the dry run and again for the apply. */
-function rememberingVerdicts(validator: ConfigValidator): ConfigValidator {
+function memoizedValidator(validator: ConfigValidator): ConfigValidator {
   const verdicts = createMemo<Verdict>(MEMO_SIZE);
   return (text, context) =>
     verdicts(`${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
 }
 
 /** Memoized, since every boot reads the machine's config again. */
-function rememberingReader(): (text: string) => ConfigFacts {
+function memoizedConfigReader(): (text: string) => ConfigFacts {
   const facts = createMemo<ConfigFacts>(MEMO_SIZE);
   return (text) => facts(text, () => readConfig(text));
 }

@@ -188,7 +188,7 @@ export function preserveSkipsEtcdChecks(version: TalosVersion): boolean {
 }
 
 /** An installer upgrades hosts that are at most two minors older or one newer (machinery/compatibility). */
-export function installerTakesHost(installer: TalosVersion, host: TalosVersion): boolean {
+export function installerSupportsHost(installer: TalosVersion, host: TalosVersion): boolean {
   const ahead = installer.minor - host.minor;
   return installer.major === host.major && ahead <= 2 && ahead >= -1;
 }

@@ -68,7 +68,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     talos: withV(node.talos ?? assembly.document.talos),
     kubernetes: withV(node.kubernetes ?? assembly.document.kubernetes),
     address: addressOf(assembly),
-    ...unmanagedParts(node),
+    ...unmanagedFlags(node),
     ...optional('dnsName', node.dnsName),
     ...optional('rebootMode', node.rebootMode),
     identity: identityOf(assembly),
@@ -129,7 +129,7 @@ function report(
   assembly.findings.push({ severity: 'error', ...problem, ...(where && { where }), node: assembly.name });
 }
 
-function unmanagedParts({
+function unmanagedFlags({
   address,
   hostname,
 }: NodeInput): Pick<NodeSpec, 'hasUnmanagedLinks' | 'hasUnmanagedHostname'> {

@@ -1,11 +1,11 @@
 /** The model of `backup` in the cluster file. */
-import type { BackupWants } from '../catalog/features/feature.ts';
+import type { BackupSpec } from '../catalog/features/feature.ts';
 import type { DocumentInput } from './schema/document.ts';
 import { beside } from './secret-reference.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-export function backupOf(written: NonNullable<DocumentInput['backup']>, file: string): BackupWants {
+export function backupOf(written: NonNullable<DocumentInput['backup']>, file: string): BackupSpec {
   const { to, s3 = {}, recipients = [], retention, maxAge, every } = written;
   return {
     to: to === undefined || to.startsWith('s3://') ? to : beside(file, to),

@@ -3,7 +3,7 @@ import { parsePlatformNetwork, renderPlatformNetwork, type PlatformNetwork } fro
 import { staticNetwork } from '../talos/meta/static-network.ts';
 import { META_KEYS } from '../talos/meta/transport.ts';
 import type { ClusterNetwork, NodeSpec } from './model.ts';
-import { LONGEST_NAME, vlanLinkName } from './network/link-forms.ts';
+import { MAX_LINK_NAME_LENGTH, vlanLinkName } from './network/link-forms.ts';
 
 export const NETWORK_KEY = META_KEYS.metalNetworkPlatformConfig;
 
@@ -48,7 +48,7 @@ export function staticAddressText(node: NodeSpec, network: ClusterNetwork): stri
       ...(vlan !== undefined && { vlan: Number(vlan) }),
       // Use the same VLAN link name as the machine config will.
       ...(parent !== undefined &&
-        (own !== undefined || name.length > LONGEST_NAME) && { vlanName: vlanLinkName(parent, vlan) }),
+        (own !== undefined || name.length > MAX_LINK_NAME_LENGTH) && { vlanName: vlanLinkName(parent, vlan) }),
       ...(node.hasUnmanagedHostname !== true && { hostname }),
       ...(domain.length > 0 && { domain: domain.join('.') }),
     }),

@@ -170,7 +170,7 @@ function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefi
   const parsed = parseTree(path, text, layer.isBase ? { kind: 'base', file: path } : { kind: 'cluster' });
   reading.findings.push(...parsed.findings);
   if (parsed.tree === undefined) return undefined;
-  noteSetAndAppended(parsed.tree, reading.findings);
+  reportSetAndAppendConflicts(parsed.tree, reading.findings);
   let under: MapTree | undefined;
   for (const base of basesOf(parsed.tree)) {
     const basePath = join(dirname(path), base.path);
@@ -192,11 +192,11 @@ function basesOf(tree: MapTree): readonly { readonly path: string; readonly wher
 }
 
 /** Reports a key that appears as both `key:` and `key+:` in one map. The first replaces inherited values, and the second appends to them. */
-function noteSetAndAppended(tree: Tree, findings: Finding[]): void {
-  if (tree.kind === 'list') for (const item of tree.items) noteSetAndAppended(item, findings);
+function reportSetAndAppendConflicts(tree: Tree, findings: Finding[]): void {
+  if (tree.kind === 'list') for (const item of tree.items) reportSetAndAppendConflicts(item, findings);
   if (tree.kind !== 'map') return;
   for (const [key, entry] of tree.entries) {
-    noteSetAndAppended(entry.value, findings);
+    reportSetAndAppendConflicts(entry.value, findings);
     const plain = plainKey(key);
     if (plain === key || !tree.entries.has(plain)) continue;
     const message = `\`${plain}\` and \`${key}\` are in the same map: one replaces what is inherited, the other appends to it`;

@@ -2,7 +2,7 @@
  * The model of the desired cluster, with layers, classes and defaults resolved. The loader builds it once from the cluster file, and all other
  * modules read it. It is independent of YAML.
  */
-import type { BackupWants } from '../catalog/features/feature.ts';
+import type { BackupSpec } from '../catalog/features/feature.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import type { SourcePosition } from '../base/errors.ts';
 import type { ChartMirror } from './chart-mirror.ts';
@@ -340,7 +340,7 @@ export interface Cluster {
   readonly gitops?: Readonly<Record<string, unknown>>;
   /** Secrets that outlive the cluster, and their encrypted file. The path is resolved against the cluster file's folder. */
   readonly keep?: { readonly secrets: readonly string[]; readonly file: string };
-  readonly backup?: BackupWants;
+  readonly backup?: BackupSpec;
   /** Overrides the images of Ichor's short-lived pods. */
   readonly podImages?: { readonly test?: string; readonly helm?: string };
   /** Digests of the manifests and charts beside the file, by path. */

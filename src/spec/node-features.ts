@@ -116,7 +116,7 @@ export function gatesOf(
 }
 
 /** The feature named by `after`. Undefined if `after` is unset or names a volume. */
-export function featureBefore(features: readonly Feature[], { options }: Feature): Feature | undefined {
+export function featureDependency(features: readonly Feature[], { options }: Feature): Feature | undefined {
   const after = options['after'];
   return features.find(({ name }) => name === after);
 }
@@ -125,7 +125,7 @@ function inOrder(features: readonly Feature[]): readonly Feature[] {
   const ordered: Feature[] = [];
   const visit = (feature: Feature, waiting: readonly Feature[]): void => {
     if (ordered.includes(feature) || waiting.includes(feature)) return;
-    const before = featureBefore(features, feature);
+    const before = featureDependency(features, feature);
     if (before !== undefined) visit(before, [...waiting, feature]);
     ordered.push(feature);
   };
@@ -197,7 +197,7 @@ function proxmoxLocation({ host, vmid, api }: VirtualMachine): NonNullable<Featu
 }
 
 /** An extension, kernel argument, module or sysctl that a feature requires. */
-export interface FeaturePart<Value> {
+export interface FeatureContribution<Value> {
   readonly value: Value;
   /** Name of the feature. */
   readonly feature: string;
@@ -205,10 +205,10 @@ export interface FeaturePart<Value> {
 
 export interface FeatureImageParts {
   /** Short names. */
-  readonly extensions: readonly FeaturePart<string>[];
-  readonly kernelArgs: readonly FeaturePart<string>[];
-  readonly modules: readonly FeaturePart<KernelModule>[];
-  readonly sysctls: readonly FeaturePart<readonly [key: string, value: string]>[];
+  readonly extensions: readonly FeatureContribution<string>[];
+  readonly kernelArgs: readonly FeatureContribution<string>[];
+  readonly modules: readonly FeatureContribution<KernelModule>[];
+  readonly sysctls: readonly FeatureContribution<readonly [key: string, value: string]>[];
 }
 
 export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImageParts {
@@ -218,7 +218,7 @@ export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImagePart
   }));
   const parts = <Value>(
     of: (image: (typeof images)[number]['image']) => readonly Value[],
-  ): readonly FeaturePart<Value>[] =>
+  ): readonly FeatureContribution<Value>[] =>
     images.flatMap(({ feature, image }) => of(image).map((value) => ({ value, feature })));
   return {
     extensions: parts(({ extensions = [] }) => extensions),

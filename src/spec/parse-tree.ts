@@ -49,7 +49,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
   // Errors after the first are most often caused by the first.
   if (first !== undefined) return { findings: [syntaxFinding(reading, first)] };
   for (const error of document.errors) findings.push(syntaxFinding(reading, error));
-  const loose = looseAliases(reading);
+  const loose = unresolvedAliasFindings(reading);
   if (loose.length > 0) return { findings: loose };
   const root = document.contents;
   if (!isMap(root)) {
@@ -71,7 +71,7 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
 }
 
 /** Reports aliases without an anchor. The parser ignores them, so their values would be silently missing. */
-function looseAliases(reading: ParseContext): readonly Finding[] {
+function unresolvedAliasFindings(reading: ParseContext): readonly Finding[] {
   const findings: Finding[] = [];
   visit(reading.document, {
     Alias(_, alias) {

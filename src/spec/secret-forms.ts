@@ -1,6 +1,6 @@
 /** Recognises secrets by their format: keys, and URLs that contain a login or token. */
 
-export interface FormedSecret {
+export interface DetectedSecret {
   readonly text: string;
   /** A suggested variable name, such as `PRIVATE_KEY`. */
   readonly name: string;
@@ -8,7 +8,7 @@ export interface FormedSecret {
   readonly what: string;
 }
 
-interface Form extends Omit<FormedSecret, 'text'> {
+interface Form extends Omit<DetectedSecret, 'text'> {
   /** The first capture group is the secret. */
   readonly pattern: RegExp;
 }
@@ -28,7 +28,7 @@ const FORMS: readonly Form[] = [
   { ...LOGIN, pattern: /:\/\/((?:gh[a-z]_|github_pat_|glpat-)[\w-]+)@/g },
 ];
 
-export function secretsByForm(text: string): readonly FormedSecret[] {
+export function findSecretsByPattern(text: string): readonly DetectedSecret[] {
   return FORMS.flatMap(({ pattern, name, what }) =>
     [...text.matchAll(pattern)].flatMap(([, found = '']) =>
       isReferenceText(found) || isCertificate(found) ? [] : [{ text: found, name, what }],

@@ -16,7 +16,7 @@ export interface CredentialsFile {
   remove(): void;
 }
 
-export interface CredentialsPlace {
+export interface CredentialsFileOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Candidate folders in order of preference. Default: the system's runtime and temporary folders. */
   readonly folders?: readonly string[];
@@ -28,9 +28,9 @@ const TMPFS = 0x01021994;
 
 export function writeCredentialsFile(
   content: string,
-  { env, folders = foldersOf(env) }: CredentialsPlace,
+  { env, folders = foldersOf(env) }: CredentialsFileOptions,
 ): CredentialsFile {
-  for (const folder of folders) sweep(folder);
+  for (const folder of folders) removeAbandonedFiles(folder);
   const place = folders.find(isInMemory) ?? tmpdir();
   // The pid in the name lets a later run detect that the file is abandoned.
   const own = mkdtempSync(join(place, `${PREFIX}${process.pid}-`));
@@ -39,7 +39,7 @@ export function writeCredentialsFile(
   return { path, remove: () => rmSync(own, { recursive: true, force: true }) };
 }
 
-function foldersOf(env: CredentialsPlace['env']): readonly string[] {
+function foldersOf(env: CredentialsFileOptions['env']): readonly string[] {
   const { XDG_RUNTIME_DIR: runtime = '' } = env;
   return [...(runtime === '' ? [] : [runtime]), '/dev/shm', tmpdir()];
 }
@@ -52,7 +52,7 @@ function isInMemory(folder: string): boolean {
   }
 }
 
-function sweep(folder: string): void {
+function removeAbandonedFiles(folder: string): void {
   for (const name of namesIn(folder)) {
     const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
     if (pid === undefined) continue;

@@ -98,11 +98,11 @@ async function firstRecord(path: string): Promise<unknown> {
   return undefined;
 }
 
-interface Writing {
+interface AppendOptions {
   readonly flush: boolean;
 }
 
-async function write(path: string, text: string, writing: Writing): Promise<void> {
+async function write(path: string, text: string, writing: AppendOptions): Promise<void> {
   try {
     await appendLines(path, text, writing);
   } catch (reason) {
@@ -113,7 +113,7 @@ async function write(path: string, text: string, writing: Writing): Promise<void
 }
 
 /** Appends in one write, so a crash truncates at most the last line. After a truncated line, the next append starts a new one. */
-async function appendLines(path: string, text: string, { flush }: Writing): Promise<void> {
+async function appendLines(path: string, text: string, { flush }: AppendOptions): Promise<void> {
   const file = await open(path, 'a+', 0o600);
   try {
     const { size } = await file.stat();

@@ -32,13 +32,13 @@ function createFileRecords(directory: string): Records {
   return {
     async read(cluster, name) {
       const path = pathOf(cluster, name);
-      return recordValue(await textIn(path), path);
+      return recordValue(await readFileIfExists(path), path);
     },
     update(cluster, name, change) {
       const path = pathOf(cluster, name);
       const updated = last.then(() =>
         whileLocked(path, async () => {
-          const before = await textIn(path);
+          const before = await readFileIfExists(path);
           const value = change(recordValue(before, path));
           const text = recordText(value, name);
           if (text === undefined) await rm(path, { force: true });
@@ -69,7 +69,7 @@ async function whileLocked<Result>(path: string, task: () => Promise<Result>): P
   });
 }
 
-function textIn(path: string): Promise<string | undefined> {
+function readFileIfExists(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').catch((reason: unknown) => {
     if (reason instanceof Error && 'code' in reason && reason.code === 'ENOENT') return undefined;
     throw reason;

@@ -1,12 +1,12 @@
 /** Locates the state directory for journals and locks, by the XDG Base Directory rules. */
 import { join } from 'node:path';
 
-export interface StatePlaces {
+export interface StateEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly homeDir: string;
 }
 
-export function stateDirectory(places: StatePlaces): string {
+export function stateDirectory(places: StateEnvironment): string {
   const given = places.env['XDG_STATE_HOME'];
   // A relative value is to be ignored (XDG Base Directory Specification).
   const base = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.local', 'state');

@@ -15,13 +15,13 @@ export interface Records {
 }
 
 /** Half the size limit of a Kubernetes object. The file store enforces it too, so that both stores behave alike. */
-const MOST_BYTES = 512 * 1024;
+const MAX_RECORD_BYTES = 512 * 1024;
 
 export function recordText(value: unknown, name: string): string | undefined {
   if (value === undefined) return undefined;
   const text = JSON.stringify({ v: 1, value });
-  if (Buffer.byteLength(text) <= MOST_BYTES) return text;
-  throw new IchorError('failed', `the record ${name} cannot be kept: it is larger than ${MOST_BYTES / 1024} KiB`);
+  if (Buffer.byteLength(text) <= MAX_RECORD_BYTES) return text;
+  throw new IchorError('failed', `the record ${name} cannot be kept: it is larger than ${MAX_RECORD_BYTES / 1024} KiB`);
 }
 
 export function recordValue(text: string | undefined, name: string): unknown {

@@ -24,7 +24,7 @@ export interface CallerOptions {
 }
 
 /** The options of a generated client's method. */
-export interface WireOptions {
+export interface RpcOptions {
   readonly signal: AbortSignal;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -33,7 +33,7 @@ export interface UnaryCall<T> {
   readonly call: string;
   readonly deadlineMs: number;
   readonly options: CallOptions | undefined;
-  run(wire: WireOptions): Promise<T>;
+  run(wire: RpcOptions): Promise<T>;
 }
 
 export interface StreamCall<T> {
@@ -42,7 +42,7 @@ export interface StreamCall<T> {
   readonly kind: 'finite' | 'followed';
   readonly silenceMs?: number;
   readonly options: CallOptions | undefined;
-  run(wire: WireOptions): AsyncIterable<T>;
+  run(wire: RpcOptions): AsyncIterable<T>;
 }
 
 interface OpenStream {

@@ -126,7 +126,7 @@ export class NodeConnection {
   /** `forget` makes the next call dial again. */
   async #connect(forget: () => void): Promise<ClientHttp2Session> {
     const { host, port, node } = this.#peer;
-    const address = whereToDial(this.#peer, this.#dialer);
+    const address = resolveDialAddress(this.#peer, this.#dialer);
     if (address === undefined)
       throw new TalosApiError('unreachable', `${node}: there is no machine at ${socketKey(host, port)}`);
     const { proxies } = this.#dialer;
@@ -189,7 +189,7 @@ function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly s
 }
 
 /** Resolves the socket address. If the lookup fails, as when a simulation has ended and its world file is gone, the node counts as unreachable. */
-function whereToDial({ host, port, node }: PeerCheck, dialer: Dialer): SocketAddress | undefined {
+function resolveDialAddress({ host, port, node }: PeerCheck, dialer: Dialer): SocketAddress | undefined {
   try {
     return dialer.dial(host, port);
   } catch (cause) {
@@ -208,7 +208,7 @@ function whereToDial({ host, port, node }: PeerCheck, dialer: Dialer): SocketAdd
  */
 async function verifyPeer(
   socket: TLSSocket,
-  { peer, mode }: Expected,
+  { peer, mode }: ExpectedPeer,
   seen: (fingerprint: () => string) => void,
 ): Promise<NodeMode> {
   const failure = new AbortController();
@@ -239,13 +239,13 @@ async function verifyPeer(
   }
 }
 
-interface Expected {
+interface ExpectedPeer {
   readonly peer: PeerCheck;
   /** Undefined accepts either mode. */
   readonly mode: NodeMode | undefined;
 }
 
-interface Handshake extends Expected {
+interface Handshake extends ExpectedPeer {
   readonly socket: TLSSocket;
   readonly fingerprint: () => string;
   readonly subject: string;

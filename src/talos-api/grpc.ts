@@ -39,14 +39,14 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
     header: Metadata,
     message: Uint8Array,
     signal: AbortSignal | undefined,
-  ): Promise<Answer> => {
+  ): Promise<ResponseReader> => {
     const stream = await connection.request('POST', `/${method.parent.typeName}/${method.name}`, {
       ...metadataOf(header),
       'content-type': 'application/grpc+proto',
       te: 'trailers',
       'user-agent': 'ichor',
     });
-    const answer = new Answer(stream, maxMessageBytes, signal);
+    const answer = new ResponseReader(stream, maxMessageBytes, signal);
     stream.end(frameOf(message));
     return answer;
   };
@@ -95,7 +95,7 @@ class Reply<IsStream extends boolean, Method extends DescMethod, Message> {
 
 async function* messagesOf<O extends DescMessage>(
   schema: O,
-  answer: Answer,
+  answer: ResponseReader,
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   try {
     for (;;) {
@@ -148,7 +148,7 @@ function frameOf(message: Uint8Array): Buffer {
 const MESSAGES_AHEAD = 64;
 
 /** The answer to one call: its messages one after the other, and at the end its status. */
-class Answer {
+class ResponseReader {
   readonly #stream: ClientHttp2Stream;
   readonly #maxMessageBytes: number;
   readonly #signal: AbortSignal | undefined;
@@ -252,7 +252,9 @@ class Answer {
         `http/2 stream closed with error code 0x${(this.#stream.rstCode ?? 0).toString(16)}`,
         Code.Unavailable,
       );
-    return code === '0' ? undefined : new StatusError(textOf(told?.['grpc-message']), codeOf(Number(code)));
+    return code === '0'
+      ? undefined
+      : new StatusError(decodeStatusMessage(told?.['grpc-message']), codeOf(Number(code)));
   }
 }
 
@@ -273,7 +275,7 @@ function codeOf(status: number): Code {
 }
 
 /** Percent-encoded UTF-8; malformed text is shown unchanged. */
-function textOf(message: string | readonly string[] | undefined): string {
+function decodeStatusMessage(message: string | readonly string[] | undefined): string {
   const text = typeof message === 'string' ? message : (message?.join(', ') ?? '');
   try {
     return decodeURIComponent(text);

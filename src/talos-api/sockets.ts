@@ -1,7 +1,7 @@
 /** The TalosConnector over TLS sockets, for real and simulated nodes. */
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { createGrpcTransport } from '@connectrpc/connect-node';
-import { keyForNode } from '../pki/keys.ts';
+import { toOpenSslPem } from '../pki/keys.ts';
 import { wallClock, monotonic, type Clock } from '../base/system.ts';
 import type { Dialer } from '../base/world.ts';
 import type { NodeChannel } from './channel.ts';
@@ -26,7 +26,7 @@ export interface SocketOptions {
 const MAX_MESSAGE_BYTES = 32 * 1024 * 1024;
 
 export function createTalosConnector(options: SocketOptions): TalosConnector {
-  const { dialer, leastWallMs = isExact(options) ? 0 : 1_000 } = options;
+  const { dialer, leastWallMs = clockCoversHandshakes(options) ? 0 : 1_000 } = options;
   const clock = withMinimumWallTime(options.clock, leastWallMs);
   const contexts = new SecureContexts();
   const specs = createSpecReader();
@@ -51,7 +51,7 @@ export function createTalosConnector(options: SocketOptions): TalosConnector {
   };
 }
 
-function isExact({ clock, dialer }: SocketOptions): boolean {
+function clockCoversHandshakes({ clock, dialer }: SocketOptions): boolean {
   return dialer.resolve !== undefined || clock.waitsForWork === true;
 }
 
@@ -65,7 +65,7 @@ class SecureContexts {
     const known = this.#known.get(credentials);
     if (known !== undefined) return known;
     const { caPem, certPem, keyPem } = credentials;
-    const made = createSecureContext({ ca: caPem, cert: certPem, key: keyForNode(keyPem), minVersion: 'TLSv1.2' });
+    const made = createSecureContext({ ca: caPem, cert: certPem, key: toOpenSslPem(keyPem), minVersion: 'TLSv1.2' });
     this.#known.set(credentials, made);
     return made;
   }

@@ -52,7 +52,7 @@ export function effectOf({ document, path, change, to }: ConfigFieldChange, talo
   const rule = (kind === 'v1alpha1' ? LEGACY : DOCUMENTS).find(([pattern]) =>
     isWithin(rulePath({ document, path }), pattern),
   );
-  return rule === undefined ? { kind: 'unknown' } : inMinor(rule[1], talos);
+  return rule === undefined ? { kind: 'unknown' } : effectForVersion(rule[1], talos);
 }
 
 /**
@@ -68,7 +68,7 @@ function narrowsEtcd(path: string, to = ''): boolean {
  * The component that can confirm a live change: the kernel for its parameters, the Node for labels, annotations and taints. For other
  * settings, Ichor only knows that the node accepted them.
  */
-export function reporterOf(difference: Omit<ConfigFieldChange, 'change'>): 'kernel' | 'node' | undefined {
+export function confirmingComponent(difference: Omit<ConfigFieldChange, 'change'>): 'kernel' | 'node' | undefined {
   const isOneOf = (patterns: readonly string[]): boolean =>
     patterns.some((pattern) => isWithin(rulePath(difference), pattern));
   if (isOneOf(['machine.sysctls', 'machine.sysfs', 'SysctlConfig', 'SysfsConfig'])) return 'kernel';
@@ -353,7 +353,7 @@ function never(why: string): ChangeEffect {
   return { kind: 'never', why };
 }
 
-function inMinor(effect: ByMinor, talos: string): ChangeEffect {
+function effectForVersion(effect: ByMinor, talos: string): ChangeEffect {
   if ('kind' in effect) return effect;
   return isAtLeastMinor(talos, effect.since) ? effect.after : effect.before;
 }

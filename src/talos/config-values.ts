@@ -33,7 +33,7 @@ function readValues(text: string): readonly unknown[] | undefined {
     return undefined;
   }
   const values = documents.map(plainValue).filter((value) => value !== null);
-  for (const value of values) markSettings(value, false);
+  for (const value of values) markMeaningfulEmpties(value, false);
   return values;
 }
 
@@ -44,11 +44,11 @@ export const VERBATIM =
 const MARKERS: ReadonlySet<string> = new Set(['nodeID', 'tpm']);
 const emptySettings = new WeakSet<object>();
 
-function markSettings(value: unknown, isVerbatim: boolean): void {
+function markMeaningfulEmpties(value: unknown, isVerbatim: boolean): void {
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Object.entries(value)) {
     if (typeof inner !== 'object' || inner === null) continue;
-    if (Object.keys(inner).length > 0) markSettings(inner, isVerbatim || VERBATIM.test(key));
+    if (Object.keys(inner).length > 0) markMeaningfulEmpties(inner, isVerbatim || VERBATIM.test(key));
     else if (isVerbatim || MARKERS.has(key)) emptySettings.add(inner);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../base/errors.ts';
 import { isAtLeastMinor } from '../catalog/version.ts';
-import { NEWEST, tablesOf, type TalosMinor } from '../catalog/versions.ts';
+import { NEWEST, releaseWithTables, type TalosMinor } from '../catalog/versions.ts';
 
 /** A minor, such as `1.13`. */
 export type VersionContract = `${number}.${number}`;
@@ -113,7 +113,7 @@ export function hidesRbac(contract: VersionContract): boolean {
 }
 
 /** Contracts before 1.12 add the endpoint's host to the API server's certificate SANs. */
-export function namesEndpointInApiServer(contract: VersionContract): boolean {
+export function addsEndpointToCertSans(contract: VersionContract): boolean {
   return !isAtLeastMinor(contract, '1.12');
 }
 
@@ -177,5 +177,5 @@ export function takesCniNames(minor: TalosMinor): boolean {
 
 /** The Kubernetes version that the last known release of the minor generates when none is given. */
 export function defaultKubernetesVersion(minor: TalosMinor): string {
-  return tablesOf(minor).kubernetesDefault;
+  return releaseWithTables(minor).kubernetesDefault;
 }

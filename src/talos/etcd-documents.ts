@@ -14,7 +14,7 @@ const SHARED_KEYS = new Map<unknown, readonly string[]>([
   [MEMBER, ['image', 'extraArgs', 'advertisedSubnets', 'listenSubnets']],
 ]);
 
-export function takesEtcdDocuments(talos: string): boolean {
+export function supportsEtcdDocuments(talos: string): boolean {
   return isAtLeastMinor(talos, '1.15');
 }
 

@@ -1,7 +1,7 @@
 /** An import changes nothing that runs: for the cluster that the old tool has made, the plan of the imported file is empty. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
-import { madeByTalhelper } from '../../src/spec/import/talhelper/made.ts';
+import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { encodeDocumentsFor } from '../../src/talos/documents-text.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
@@ -24,7 +24,7 @@ describe('ichor import talhelper', () => {
     const configs = new Map(
       imported.nodes.map(({ name, source }) => [
         name,
-        encodeDocumentsFor(madeByTalhelper(project, source, bundle), project.talos),
+        encodeDocumentsFor(renderAsTalhelper(project, source, bundle), project.talos),
       ]),
     );
     text = imported.text;

@@ -1,6 +1,6 @@
 /** The drill of the VIP on simulated machines: the address moves, and the node that had it runs its config of before afterwards. */
 import { expect, test } from 'vitest';
-import { readHeldConfigs, isInTryMode } from '../../src/talos-api/resources/machine-config.ts';
+import { readActiveAndStoredConfigs, isInTryMode } from '../../src/talos-api/resources/machine-config.ts';
 import { drillVip, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const VIP = '10.0.4.100';
@@ -23,7 +23,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   const cluster = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]));
   expect(await cluster.apply()).toMatchObject({ exit: 0 });
   const first = ownerOf(cluster) ?? '';
-  const before = await cluster.ask(first, (session) => readHeldConfigs(session));
+  const before = await cluster.ask(first, (session) => readActiveAndStoredConfigs(session));
 
   const drill = await drillVip(cluster);
 
@@ -31,7 +31,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   expect(drill.to).not.toBe(first);
   expect(drill.silentMs).toBeLessThan(5_000);
   expect(ownerOf(cluster)).toBe(drill.to);
-  const after = await cluster.ask(first, (session) => readHeldConfigs(session));
+  const after = await cluster.ask(first, (session) => readActiveAndStoredConfigs(session));
   expect(after?.active.text).toBe(before?.active.text);
   expect(after?.persistent?.text).toBe(before?.active.text);
 
@@ -40,7 +40,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   const onEvent = ({ kind }: { kind: string }): void => (kind === 'step-progress' ? stop.abort() : undefined);
   const watched = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]), { inside: cluster, onEvent });
   await expect(drillVip(watched, stop.signal)).rejects.toThrow();
-  const stopped = await cluster.ask(second, (session) => readHeldConfigs(session));
+  const stopped = await cluster.ask(second, (session) => readActiveAndStoredConfigs(session));
   expect(stopped && isInTryMode(stopped)).toBe(false);
   expect((await cluster.plan()).plan.steps).toEqual([]);
 }, 900_000);
@@ -49,13 +49,13 @@ test('it is refused where it would undo a config for the next boot', async () =>
   const cluster = await operatorWorld(file(`, vip: ${VIP}`, [1, 2]));
   await cluster.apply();
   const owner = ownerOf(cluster) ?? '';
-  const held = await cluster.ask(owner, (session) => readHeldConfigs(session));
+  const held = await cluster.ask(owner, (session) => readActiveAndStoredConfigs(session));
   const config = `${held?.active.text ?? ''}\n---\napiVersion: v1alpha1\nkind: EnvironmentConfig\nvariables: { STAGED: "1" }\n`;
   await cluster.ask(owner, (session) => session.applyConfiguration({ config, mode: 'staged' }));
 
   await expect(drillVip(cluster)).rejects.toMatchObject({ code: 'refused' });
 
-  const stored = await cluster.ask(owner, (session) => readHeldConfigs(session));
+  const stored = await cluster.ask(owner, (session) => readActiveAndStoredConfigs(session));
   expect(stored?.persistent?.text).toContain('STAGED');
 }, 900_000);
 

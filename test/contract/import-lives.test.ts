@@ -9,7 +9,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { renderBundle } from '../../src/secrets/bundle.ts';
 import { encryptSops } from '../../src/secrets/sops/file.ts';
-import { madeByTalhelper } from '../../src/spec/import/talhelper/made.ts';
+import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { readProject } from '../../src/spec/import/talhelper/project.ts';
 import { encodeDocumentsFor } from '../../src/talos/documents-text.ts';
 import { schematicId } from '../../src/talos/schematic/schematic.ts';
@@ -173,7 +173,7 @@ it(
     });
     const configs = project.nodes.map((node, index): [string, string] => [
       setup.machines[index]?.name ?? '',
-      encodeDocumentsFor(madeByTalhelper(project, node, bundle), setup.talos),
+      encodeDocumentsFor(renderAsTalhelper(project, node, bundle), setup.talos),
     ]);
     const cluster = await foreignCluster(setup, { bundle, configs: new Map(configs) });
     writeFiles(folder, files);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
-import { createRelayedWire } from '../../src/providers/power/relayed-wire.ts';
+import { createRelayedTransport } from '../../src/providers/power/relayed-wire.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall, type DeviceOptions } from '../../src/sim/power/devices.ts';
 import type { IpmiQuirk } from '../../src/sim/power/other-devices.ts';
@@ -31,7 +31,7 @@ async function open(power: string, options: Options = {}) {
   const simulation = createSimulation({ clock, seed: 'power', machines: machinesFor(cluster) });
   const devices = createPowerDevices(cluster.nodes, simulation, options);
   const calls: DeviceCall[] = [];
-  const wire = createRelayedWire(async (call) => {
+  const wire = createRelayedTransport(async (call) => {
     calls.push(call);
     options.onCall?.(call);
     const answer = await devices(call);

@@ -1,6 +1,6 @@
 /** "Every node matches the file" is observed, and a plan claims nothing about what it could not see. */
 import { describe, expect, test } from 'vitest';
-import { goalOf, emptyPlanText, outcomeRows } from '../../src/app/views/plan-outcomes.ts';
+import { planHeadline, emptyPlanText, outcomeRows } from '../../src/app/views/plan-outcomes.ts';
 import { pendingDifferences } from '../../src/lifecycle/core/plan/plan.ts';
 import { apiServerAt } from '../../src/sim/transports/reach.ts';
 import { broughtUp, edited, FILE, patched, rulesOf } from '../support/edited-cluster.ts';
@@ -13,7 +13,8 @@ const WORKER = { apiVersion: 'v1', plural: 'nodes', name: 'w-1' };
 
 async function screenOf(world: OperatorWorld): Promise<string> {
   const scene = { ...(await world.plan()), cluster: world.cluster };
-  if (scene.plan.steps.length > 0) return [goalOf(scene), ...outcomeRows(scene).map(({ text }) => text)].join('\n');
+  if (scene.plan.steps.length > 0)
+    return [planHeadline(scene), ...outcomeRows(scene).map(({ text }) => text)].join('\n');
   return (
     pendingDifferences(scene.plan)
       .map(({ why }) => why)

@@ -9,7 +9,7 @@ import { createGrpcTransport } from '@connectrpc/connect-node';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { State } from '../../src/gen/proto/cosi/state_pb.ts';
 import { ApplyConfigurationRequest_Mode, MachineService } from '../../src/gen/proto/machine/machine_pb.ts';
-import { keyForNode } from '../../src/pki/keys.ts';
+import { toOpenSslPem } from '../../src/pki/keys.ts';
 import { runSimulator, type RunningSimulator } from '../../src/sim/run.ts';
 import { parseWorld, socketKey } from '../../src/base/world.ts';
 import { poll } from '../support/poll.ts';
@@ -57,7 +57,7 @@ function transport(host: string, credentials?: TestCredentials): Transport {
         : {
             ca: credentials.caPem,
             cert: credentials.certPem,
-            key: keyForNode(credentials.keyPem),
+            key: toOpenSslPem(credentials.keyPem),
             servername: '',
             checkServerIdentity: () => undefined,
           },
@@ -128,7 +128,7 @@ describe('the socket transport', () => {
             port: socket?.port ?? 0,
             ca: admin.caPem,
             cert: admin.certPem,
-            key: keyForNode(admin.keyPem),
+            key: toOpenSslPem(admin.keyPem),
             ALPNProtocols: ['h2'],
             checkServerIdentity: () => undefined,
           },

@@ -1,6 +1,6 @@
 /** Unattended runs on simulated machines: what the runner does of a plan, and what it leaves. */
 import { beforeAll, expect, test } from 'vitest';
-import { judgeRun } from '../../src/app/gitops/attempt.ts';
+import { classifyRunResult } from '../../src/app/gitops/attempt.ts';
 import { remainderOf } from '../../src/app/gitops/remainder.ts';
 import { cordonNode } from '../../src/kubernetes/drain/cordon.ts';
 import { convergeUnattended } from '../../src/lifecycle/apply/converge-operation.ts';
@@ -63,7 +63,7 @@ test('without a window a setting is applied, and an upgrade and a reboot are lef
   expect(result.outcomes.map(({ kind, step }) => `${step.id} ${kind}`).toSorted()).toEqual(
     ['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name} done`),
   );
-  expect(judgeRun(result, true)).toMatchObject({ kind: 'ended', hasChanged: true });
+  expect(classifyRunResult(result, true)).toMatchObject({ kind: 'ended', hasChanged: true });
   expect(remainderOf(result.plan as Plan)).toMatchObject({
     state: 'held',
     message: expect.stringContaining('the file has no maintenance window'),
@@ -120,6 +120,6 @@ test('a node that is off holds no change of the others back', async () => {
   expect(result.outcomes.filter(({ kind }) => kind === 'done').map(({ step }) => step.node)).toEqual(
     expect.arrayContaining(['cp-1', 'w-1']),
   );
-  expect(judgeRun(result, true)).toMatchObject({ kind: 'ended' });
+  expect(classifyRunResult(result, true)).toMatchObject({ kind: 'ended' });
   expect(remainderOf(result.plan as Plan)).toMatchObject({ state: 'waiting', message: 'waiting for w-2 to answer' });
 });

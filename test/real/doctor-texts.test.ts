@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { piecesOf, type MessageSource } from '../../src/health/rule.ts';
+import { splitPattern, type MessageSource } from '../../src/health/rule.ts';
 import { RULES } from '../../src/health/rules/all.ts';
 import { real } from '../support/real.ts';
 
@@ -20,7 +20,7 @@ for (const [speaker, path] of Object.entries(PROGRAMS))
   test.skipIf(path === undefined)(`${speaker} has every text that the doctor expects of it`, () => {
     const program = readFileSync(path ?? '');
     const texts = RULES.flatMap((rule) => rule.texts?.[speaker as MessageSource] ?? []);
-    const pieces = texts.flatMap((text) => piecesOf(text).map((piece) => piece.replaceAll(/^[ :,]+|[ :,]+$/g, '')));
+    const pieces = texts.flatMap((text) => splitPattern(text).map((piece) => piece.replaceAll(/^[ :,]+|[ :,]+$/g, '')));
 
     expect(texts).not.toEqual([]);
     expect(pieces.filter((piece) => !program.includes(piece))).toEqual([]);

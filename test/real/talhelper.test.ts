@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { configDifferences } from '../../src/spec/import/differences.ts';
 import { sortFiles } from '../../src/spec/import/machine-configs.ts';
 import { inDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
-import { madeByTalhelper } from '../../src/spec/import/talhelper/made.ts';
+import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { howToBuild, real } from '../support/real.ts';
 import { BUNDLE_FILE, bundle, importProject, PROJECTS, projectNames } from '../support/talhelper-import.ts';
 
@@ -32,7 +32,7 @@ describe.skipIf(talhelper === undefined)(`talhelper 3.1.16 (${howToBuild('talhel
     expect(configs).toHaveLength(project.nodes.length);
     for (const node of project.nodes) {
       const theirs = configs.find(({ file }) => file.endsWith(`${node.hostname}.yaml`));
-      const made = inDocuments(madeByTalhelper(project, node, bundle), project.talos);
+      const made = inDocuments(renderAsTalhelper(project, node, bundle), project.talos);
       expect(configDifferences(node.hostname, inDocuments(theirs?.documents ?? [], project.talos), made)).toEqual([]);
     }
   });

@@ -8,7 +8,7 @@ import type { Transport } from '@connectrpc/connect';
 import { parseAllDocuments } from 'yaml';
 import type { AddonSources } from '../../src/addons/sources.ts';
 import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
-import { imageContents, rememberNamed } from '../../src/cli/cluster/image-contents.ts';
+import { imageContents, registerPinnedSchematics } from '../../src/cli/cluster/image-contents.ts';
 import { createStepPreparation } from '../../src/app/runs/image-factory.ts';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { imageOf, wantedImages } from '../../src/images/node-image.ts';
@@ -194,7 +194,7 @@ export async function operatorWorld(
   for (const [reference, content] of imageContents(cluster)) images.set(reference, content);
   for (const [reference, content] of options.contents ?? []) images.set(reference, content);
   const factories = options.inside?.factories ?? createSimFactories(clock);
-  rememberNamed(cluster, factories);
+  registerPinnedSchematics(cluster, factories);
   const { simulation, proxmox } = options.inside ?? startMachines(cluster, clock, { ...options, images, factories });
   const machines =
     proxmox === undefined

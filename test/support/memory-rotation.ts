@@ -2,7 +2,7 @@
 import { systemRandom } from '../../src/base/system.ts';
 import type { LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
 import { kubernetesIdentity, talosIdentity } from '../../src/secrets/client-identity.ts';
-import { beginRotation, changesOf } from '../../src/secrets/rotation.ts';
+import { beginRotation, pendingRotations } from '../../src/secrets/rotation.ts';
 import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
 
 export async function memoryRotation(
@@ -16,7 +16,7 @@ export async function memoryRotation(
   const credentials = await talosIdentity(bundle, { ...making, roles: ['os:admin'] });
   const kubernetesCredentials = await kubernetesIdentity(bundle, making);
   const rotation = {
-    changes: changesOf(bundle),
+    changes: pendingRotations(bundle),
     file: 'secrets.yaml',
     copy: 'copy.yaml',
     isResumed: false,

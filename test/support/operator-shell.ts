@@ -6,7 +6,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, onTestFinished } from 'vitest';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { systemRandom } from '../../src/base/system.ts';
-import { imageContents, rememberNamed } from '../../src/cli/cluster/image-contents.ts';
+import { imageContents, registerPinnedSchematics } from '../../src/cli/cluster/image-contents.ts';
 import { imageOf } from '../../src/images/node-image.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { createSimFactories } from '../../src/sim/factory/factories.ts';
@@ -37,7 +37,7 @@ export async function operatorShell(text: string) {
 
   const clock = createBusyClock();
   const [factories, images] = [createSimFactories(clock), new Map(imageContents(cluster))];
-  rememberNamed(cluster, factories);
+  registerPinnedSchematics(cluster, factories);
   const twin = simulatedInfrastructure(cluster, {
     imageOf: (node) => imageOf(cluster, node),
     isoOf: (node) => bootImage(cluster, node).iso,

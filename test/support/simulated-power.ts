@@ -1,8 +1,8 @@
 /** Power control on simulated BMCs and plugs, in this process. */
 import { SIMULATED_LOGIN } from '../../src/base/world.ts';
 import { createBootOrderer } from '../../src/netboot/boot/orderer.ts';
-import { createPowerOf, type PowerOf, type PowerParts } from '../../src/providers/power/machines.ts';
-import { createRelayedWire } from '../../src/providers/power/relayed-wire.ts';
+import { createPowerLookup, type PowerLookup, type PowerDependencies } from '../../src/providers/power/machines.ts';
+import { createRelayedTransport } from '../../src/providers/power/relayed-wire.ts';
 import { createPowerDevices, type DeviceOptions } from '../../src/sim/power/devices.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import type { Cluster } from '../../src/spec/model.ts';
@@ -11,14 +11,14 @@ import { createMemoryJournal } from './memory-store.ts';
 export function simulatedPower(
   cluster: Cluster,
   simulation: Simulation,
-  options: DeviceOptions & Partial<PowerParts> & { readonly wiredAs?: Cluster | undefined } = {},
-): PowerOf {
+  options: DeviceOptions & Partial<PowerDependencies> & { readonly wiredAs?: Cluster | undefined } = {},
+): PowerLookup {
   const { clock } = simulation;
   const standing = { journal: createMemoryJournal(), cluster: { name: cluster.name, id: 'simulated' } };
-  return createPowerOf({
+  return createPowerLookup({
     cluster,
     clock,
-    wire: createRelayedWire(createPowerDevices((options.wiredAs ?? cluster).nodes, simulation, options)),
+    wire: createRelayedTransport(createPowerDevices((options.wiredAs ?? cluster).nodes, simulation, options)),
     secret: async () => 'sample',
     authority: async () => '',
     sampleLogin: SIMULATED_LOGIN,

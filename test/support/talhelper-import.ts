@@ -11,7 +11,7 @@ import { configDifferences, type ConfigDifference } from '../../src/spec/import/
 import { resolvedVariables } from '../../src/spec/import/secret-variables.ts';
 import { inDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
 import { importTalhelper, type ImportTools, type TalhelperImport } from '../../src/spec/import/talhelper/import.ts';
-import { madeByTalhelper } from '../../src/spec/import/talhelper/made.ts';
+import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { readProject, type Project } from '../../src/spec/import/talhelper/project.ts';
 import type { Finding } from '../../src/spec/finding.ts';
 import type { Cluster } from '../../src/spec/model.ts';
@@ -63,7 +63,7 @@ export function differencesOf({ project, imported, cluster }: ImportedProject): 
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(
       name,
-      inDocuments(madeByTalhelper(project, source, bundle), project.talos),
+      inDocuments(renderAsTalhelper(project, source, bundle), project.talos),
       inDocuments(rendered.get(name)?.documents ?? [], project.talos),
     ),
   );

@@ -68,7 +68,7 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
   const folders = [...files.keys()]
     .filter((file) => /(^|\/)Chart\.yaml$/.test(file))
     .map((file) => file.split('/').slice(0, -1).join('/'))
-    .filter((folder) => dependenciesOf(folder, files).length > 0 && isNamed(folder, patterns));
+    .filter((folder) => dependenciesOf(folder, files).length > 0 && matchesDirectoryPatterns(folder, patterns));
   if (folders.length === 0) return [template];
   const text = JSON.stringify(template);
   return folders.map((folder) => {
@@ -80,7 +80,7 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
 }
 
 /** `*` matches within one path segment, and `exclude` takes precedence. */
-function isNamed(folder: string, patterns: readonly Fields[]): boolean {
+function matchesDirectoryPatterns(folder: string, patterns: readonly Fields[]): boolean {
   const parts = folder.split('/');
   const matching = patterns.filter((pattern) => {
     const wanted = (textField(pattern, 'path') ?? '').split('/');
@@ -97,7 +97,7 @@ function matchesPath(name: string, pattern: string): boolean {
     : name.startsWith(first) && name.endsWith(last) && name.length >= first.length + last.length;
 }
 
-interface Surroundings {
+interface ValuesContext {
   readonly sources: readonly Fields[];
   readonly files: GitFiles;
   /** The chart's folder, if the chart is in the repository. */
@@ -107,7 +107,7 @@ interface Surroundings {
 /** Precedence, highest first: parameters, `valuesObject`, `values`, then the values files from last to first. */
 function valuesOf(
   helm: Fields,
-  { sources, files, folder }: Surroundings,
+  { sources, files, folder }: ValuesContext,
 ): { readonly values: Fields; readonly unknown: readonly string[] } {
   const unknown: string[] = [];
   let values: Fields = {};

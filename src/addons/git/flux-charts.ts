@@ -8,7 +8,7 @@ import { dependencies } from './outer-chart.ts';
 export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap((document) => {
     const { file, fields } = document;
-    if (!isOf(fields, 'HelmRelease', 'helm.toolkit.fluxcd.io')) return [];
+    if (!hasKindAndGroup(fields, 'HelmRelease', 'helm.toolkit.fluxcd.io')) return [];
     const spec = fieldsOf(fields['spec']);
     const name = textField(fieldsOf(fields['metadata']), 'name') ?? '';
     const storage = namespaceOf(document, documents);
@@ -47,7 +47,7 @@ function folderOfChart(spec: Fields): string | undefined {
   return resolveInRepository('', textField(chart, 'chart') ?? '');
 }
 
-function isOf(fields: Fields, kind: string, group: string): boolean {
+function hasKindAndGroup(fields: Fields, kind: string, group: string): boolean {
   return fields['kind'] === kind && (textField(fields, 'apiVersion') ?? '').startsWith(`${group}/`);
 }
 
@@ -60,7 +60,8 @@ function sourceOf(spec: Fields, documents: readonly GitDocument[]): FoundSource 
   const find = (reference: Fields): Fields | undefined => {
     const [kind, name] = [textField(reference, 'kind') ?? '', textField(reference, 'name')];
     const found = documents.find(
-      ({ fields }) => isOf(fields, kind, 'source.toolkit.fluxcd.io') && fieldsOf(fields['metadata'])['name'] === name,
+      ({ fields }) =>
+        hasKindAndGroup(fields, kind, 'source.toolkit.fluxcd.io') && fieldsOf(fields['metadata'])['name'] === name,
     );
     return found === undefined ? undefined : fieldsOf(found.fields['spec']);
   };
@@ -88,7 +89,7 @@ function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocum
   const ofFlux = documents.flatMap((other) => {
     const spec = fieldsOf(other.fields['spec']);
     const isOver =
-      isOf(other.fields, 'Kustomization', 'kustomize.toolkit.fluxcd.io') &&
+      hasKindAndGroup(other.fields, 'Kustomization', 'kustomize.toolkit.fluxcd.io') &&
       isBelow(resolveInRepository('', textField(spec, 'path') ?? '') ?? '', file);
     const namespace = isOver ? textField(spec, 'targetNamespace') : undefined;
     return namespace === undefined ? [] : [namespace];

@@ -55,16 +55,16 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const named = [argoCharts, fluxCharts, kustomizeCharts]
     .flatMap((read) => read(known, texts))
     .filter(({ source }) => lastPathSegment(source.chart) === chartNameOf(wants));
-  const found = distinctCharts(named.length > 1 ? ofThisCluster(named, known, repository.path) : named);
+  const found = distinctCharts(named.length > 1 ? chartsForThisCluster(named, known, repository.path) : named);
   const [first, second] = found;
-  if (first === undefined) return loneChart(chartNameOf(wants), files);
+  if (first === undefined) return findUninstalledWrapperChart(chartNameOf(wants), files);
   if (second !== undefined)
     return { kind: 'unclear', why: `it has several that differ: ${found.map(({ place }) => place).join(', ')}` };
   return resolveVariables(first, wants, cluster);
 }
 
 /** Detects a wrapper chart around the CNI that nothing in the repository installs. Its release name and values are unknown. */
-function loneChart(name: string, files: GitFiles): CniInGit {
+function findUninstalledWrapperChart(name: string, files: GitFiles): CniInGit {
   const found = [...files.keys()].find(
     (file) =>
       /(^|\/)Chart\.yaml$/.test(file) &&
@@ -143,7 +143,11 @@ function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
 }
 
 /** A repository may serve several clusters. Keeps the charts reachable from this cluster's root Application or Kustomization. */
-function ofThisCluster(charts: readonly GitChart[], documents: readonly GitDocument[], path = ''): readonly GitChart[] {
+function chartsForThisCluster(
+  charts: readonly GitChart[],
+  documents: readonly GitDocument[],
+  path = '',
+): readonly GitChart[] {
   const folders = new Set([resolveInRepository('', path) ?? '']);
   // The set grows during iteration.
   for (const folder of folders)
@@ -172,9 +176,9 @@ function referencedPaths(file: string, fields: Fields): readonly string[] {
 }
 
 /** Only files that match are parsed, since most have nothing to do with charts. */
-const MARKS =
+const CHART_FILE_PATTERN =
   /fluxcd\.io\/|argoproj\.io\/|helmCharts|configMapGenerator|^\s*kind: ['"]?ConfigMap|^namespace:|^(?:resources|components|bases):/m;
 
 function documentsIn(files: GitFiles): readonly GitDocument[] {
-  return [...files].flatMap(([file, text]) => (MARKS.test(text) ? documentsOf(file, text) : []));
+  return [...files].flatMap(([file, text]) => (CHART_FILE_PATTERN.test(text) ? documentsOf(file, text) : []));
 }

@@ -103,7 +103,7 @@ export function passwordHelper({
   };
 }
 
-interface SshPlace {
+interface SshContext {
   readonly folder: string;
   readonly agents: { end?: () => void };
   readonly signal: AbortSignal;
@@ -111,7 +111,7 @@ interface SshPlace {
 
 async function sshSettings(
   { sshKey, knownHosts, env }: GitFetchOptions,
-  { folder, agents, signal }: SshPlace,
+  { folder, agents, signal }: SshContext,
 ): Promise<Readonly<Record<string, string>>> {
   const hosts = join(folder, 'known_hosts');
   if (knownHosts !== undefined) await writeFile(hosts, `${knownHosts.trimEnd()}\n`);
@@ -142,7 +142,7 @@ interface Call {
 /** Resolves with the program's output, or rejects with its last error message. */
 export function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
   return new Promise((resolve, reject) => {
-    // `causeIn` reads Git's English messages.
+    // `extractGitError` reads Git's English messages.
     const child = spawn(program, args, { env: { ...env, LANGUAGE: 'en' }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
     let [out, said] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
@@ -155,12 +155,14 @@ export function run(program: string, args: readonly string[], { env, signal, inp
       if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
       else reject(signal.reason instanceof Error ? new Error('it did not end within a minute') : reason);
     });
-    child.on('close', (code) => (code === 0 ? resolve(out) : reject(new Error(causeIn(said) || `exit code ${code}`))));
+    child.on('close', (code) =>
+      code === 0 ? resolve(out) : reject(new Error(extractGitError(said) || `exit code ${code}`)),
+    );
   });
 }
 
 /** Git's last `fatal: …`. Over SSH that line is the same for every failure, and the cause is in the lines of ssh or the server before it. */
-function causeIn(text: string): string {
+function extractGitError(text: string): string {
   // Servers frame their message with lines of `remote: ====`.
   const lines = text
     .split('\n')

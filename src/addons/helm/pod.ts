@@ -13,7 +13,7 @@ import {
   HELM_DEADLINE_MS,
   helmFailure,
   kubeconfigText,
-  SAME_PATCHES,
+  CLIENT_SIDE_APPLY_SCRIPT,
   type Helm,
   type HelmCommand,
 } from './port.ts';
@@ -35,7 +35,7 @@ const PAUSE_MS = 1_000;
 const REMOVAL_MS = 10_000;
 
 /** Listed in removal order, permissions first. */
-const PARTS: readonly ObjectAddress[] = [
+const HELM_POD_OBJECTS: readonly ObjectAddress[] = [
   { apiVersion: `${RBAC}/v1`, plural: 'clusterrolebindings', name: NAME },
   ...['serviceaccounts', 'secrets', 'pods'].map((plural) => ({ apiVersion: 'v1', plural, ...PLACE })),
   { apiVersion: 'batch/v1', plural: 'jobs', ...PLACE },
@@ -74,7 +74,7 @@ export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): H
 
 /** Removes the pod with its rights and values. */
 export async function removeHelmPod(server: ObjectServer, signal: AbortSignal): Promise<void> {
-  for (const address of PARTS) {
+  for (const address of HELM_POD_OBJECTS) {
     const live = await server.get(address, { signal });
     if (live !== undefined) await server.remove(address, live.metadata.uid, { signal });
   }
@@ -142,7 +142,7 @@ function podOf(command: HelmCommand, image: string): Manifest {
 
 /** Prints only the output of `helm template`: without Secret data, and compressed so that a large chart fits into one log file. */
 export const POD_SCRIPT = `cd "$(mktemp -d)"
-${SAME_PATCHES}
+${CLIENT_SIDE_APPLY_SCRIPT}
 helm "$@" < "$VALUES" > output 2> errors || { tail -c 1500 errors; exit 1; }
 [ "$1" = template ] || exit 0
 awk 'function flush() { printf "%s", secret ? bare : whole; whole = bare = ""; secret = hidden = 0 }
@@ -170,14 +170,14 @@ async function readLog(
     const pod = await session.objects.get({ apiVersion: 'v1', plural: 'pods', ...PLACE }, { signal });
     const node = pod && text(map(pod, 'spec'), 'nodeName');
     if (pod === undefined || node === undefined || readNodeFile === undefined) throw reason;
-    return outputIn(
+    return parseCriStdout(
       await readNodeFile(node, `/var/log/pods/${PLACE.namespace}_${NAME}_${pod.metadata.uid}/test/0.log`),
     );
   }
 }
 
 /** Each line of a CRI log is `TIME STREAM TAG TEXT`. A long line comes in parts with the tag P, and ends with the tag F. */
-function outputIn(log: string): string {
+function parseCriStdout(log: string): string {
   const parts = [...log.matchAll(/^\S+ stdout ([PF]) (.*)$/gm)];
   return parts.map(([, tag, part = '']) => (tag === 'F' ? `${part}\n` : part)).join('');
 }

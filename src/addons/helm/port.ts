@@ -22,7 +22,7 @@ export function changesCluster({ args: [verb] }: HelmCommand): boolean {
 }
 
 /** A line of shell that makes Helm 4 patch objects as Helm 3 does, so that either can continue the other's release. */
-export const SAME_PATCHES = `[ "$1" != upgrade ] || case "$(helm version --short 2>/dev/null)" in v3.*) ;; *) set -- "$@" --server-side=false ;; esac`;
+export const CLIENT_SIDE_APPLY_SCRIPT = `[ "$1" != upgrade ] || case "$(helm version --short 2>/dev/null)" in v3.*) ;; *) set -- "$@" --server-side=false ;; esac`;
 
 const API_OUTAGE = /cluster unreachable|etcdserver: |\/apis?\/[^"]*": (?:dial tcp|.*EOF|.*connection (?:reset|lost))/i;
 

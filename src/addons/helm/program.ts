@@ -15,7 +15,7 @@ import {
   HELM_DEADLINE_MS,
   helmFailure,
   kubeconfigText,
-  SAME_PATCHES,
+  CLIENT_SIDE_APPLY_SCRIPT,
   type Helm,
   type HelmCommand,
 } from './port.ts';
@@ -42,7 +42,7 @@ const CREDENTIAL_API = 'client.authentication.k8s.io/v1';
 
 /** Kills Helm when descriptor 3 closes. That also happens when Ichor is killed, so no orphaned Helm overlaps with the next run. */
 const SUPERVISOR = `command -v helm >/dev/null || exit ${NOT_FOUND}
-${SAME_PATCHES}
+${CLIENT_SIDE_APPLY_SCRIPT}
 exec 4<&0
 helm "$@" <&4 3<&- &
 helm=$!

@@ -26,7 +26,7 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   const inArchive = archivePaths(folder, there);
   const files = new Map(there.map((path) => [inArchive(path), path]));
   const notIncluded = [
-    ...[...references, ...placeholdersIn(resolve(folder, cluster.secrets))].flatMap(unsavedText),
+    ...[...references, ...placeholdersIn(resolve(folder, cluster.secrets))].flatMap(describeOmittedSecret),
     ...fieldsNamed(cluster.gitops, 'checkout').map((path) => `the Git checkout ${path}`),
     ...(withSecrets ? [] : secrets.map((path) => `${path} (a secret, and this copy is not encrypted)`)),
     ...wanted.filter((path) => !there.includes(path)).map((path) => `${path} (no such file)`),
@@ -152,7 +152,7 @@ function fieldsNamed(value: unknown, name: string): readonly string[] {
 }
 
 /** Describes a secret that the backup cannot include. Omits a command's arguments, which may be secret. */
-function unsavedText(reference: SecretReference): readonly string[] {
+function describeOmittedSecret(reference: SecretReference): readonly string[] {
   if (reference.kind === 'env') return [`the environment variable ${reference.name}`];
   return reference.kind === 'exec' ? [`the output of ${reference.command[0]}`] : [];
 }

@@ -1,5 +1,5 @@
 /** Deletes the backups that the file's retention does not keep. */
-import { openStoredDatabase, requireWhole } from '../../backup/database-file.ts';
+import { openStoredDatabase, requireIntactDatabase } from '../../backup/database-file.ts';
 import { markMissingKey, missingKeyText, removeBackup } from '../../backup/missing-key.ts';
 import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
@@ -93,7 +93,7 @@ async function leadingBadBackups(
   for (const backup of backups) {
     const { name, location } = backup;
     if (name === verified) break;
-    const database = await requireWhole(openStoredDatabase(place, name, reading)).catch(damageOf);
+    const database = await requireIntactDatabase(openStoredDatabase(place, name, reading)).catch(damageMessageOrThrow);
     if (typeof database === 'string') {
       host.say(`warning: ${database}`);
       bad.push({ ...backup, keptAs: ['damaged'] });
@@ -109,7 +109,7 @@ async function leadingBadBackups(
   return bad;
 }
 
-function damageOf(reason: unknown): string {
+function damageMessageOrThrow(reason: unknown): string {
   const isDamage = reason instanceof IchorError && ['invalid-input', 'not-found'].includes(reason.code);
   if (isDamage && !(reason instanceof NewerFormatError)) return reason.message;
   throw reason;

@@ -31,7 +31,7 @@ export async function rehearseRestore(
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
   const served = await serve(host, file, look);
-  const used = secretKeys.map((key) => asServed(key, served));
+  const used = secretKeys.map((key) => withServedSample(key, served));
   const keys = await chooseKeys(host, { path: file.path, archive: look.archive, used }, cluster);
   const notChecked = [
     ...(served === undefined ? ['No etcd was started: there is none on the PATH.'] : []),
@@ -52,7 +52,7 @@ export async function rehearseRestore(
 }
 
 /** Replaces the key's sample with the value that etcd served, unless that Secret has since been deleted or encrypted with another key. */
-function asServed(used: UsedKey, served: Served | undefined): UsedKey {
+function withServedSample(used: UsedKey, served: Served | undefined): UsedKey {
   const value = served?.values.get(used.sample.key);
   const isSame = value?.includes(`:${used.name}:`) === true;
   return value !== undefined && isSame ? { ...used, sample: { key: used.sample.key, value } } : used;

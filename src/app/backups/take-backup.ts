@@ -5,7 +5,7 @@ import { backupName } from '../../backup/names.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from '../../backup/write-backup.ts';
 import { IchorError } from '../../base/errors.ts';
 import { bundleRefusal, outdatedBundle, saveBestDatabase } from '../../lifecycle/core/index.ts';
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import type { SnapshotOccasion } from '../../store/snapshots.ts';
@@ -68,7 +68,7 @@ export async function takeBackup(
   };
   const { way } = await openAccess(host, { cluster, bundle, surroundings, at });
   reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, surroundings }, host.signal), cluster);
-  const reach = new Reach(way);
+  const reach = new NodeSessions(way);
   const nodes = controlPlanes(cluster).map((node) => node.name);
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
     host.say(`warning: ${text}`),

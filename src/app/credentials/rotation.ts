@@ -7,7 +7,7 @@ import { createNodeRenderer } from '../../observe/machine-config/render-nodes.ts
 import { encryptAge } from '../../secrets/age.ts';
 import { renderBundle } from '../../secrets/bundle.ts';
 import { protectedText, rewriteBundle } from '../../secrets/rewrite-bundle.ts';
-import { beginRotation, changesOf, finishRotation, retirementsOf, skipOthers } from '../../secrets/rotation.ts';
+import { beginRotation, pendingRotations, finishRotation, retirementsOf, skipOthers } from '../../secrets/rotation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import { SECRET_NAMES, type SecretChange, type SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -40,7 +40,7 @@ export async function prepareRotation(
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
   const making = { now: wallClock.date(), random: host.random };
   const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, making);
-  const changes = dropsOld ? await droppableKeys(host, site, stored) : changesOf(bundle);
+  const changes = dropsOld ? await droppableKeys(host, site, stored) : pendingRotations(bundle);
   const final = finishRotation(
     bundle,
     changes.map(({ id }) => id),

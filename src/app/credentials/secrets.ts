@@ -8,7 +8,7 @@ import type { KubernetesCredentials } from '../../kubernetes/port.ts';
 import { kubernetesIdentity, talosIdentity } from '../../secrets/client-identity.ts';
 import {
   draftBundle,
-  loadBundleThatExists,
+  loadRequiredBundle,
   type BundleProtection,
   type LoadBundleOptions,
   type LoadedBundle,
@@ -34,7 +34,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
   const path = bundlePath(host, cluster);
   return report(
     host,
-    await loadBundleThatExists({
+    await loadRequiredBundle({
       path,
       exec: secretCommands(host, cluster),
       env: host.env,
@@ -53,7 +53,7 @@ export async function backupRecipients(host: Host, cluster: Cluster): Promise<re
 }
 
 /** Returns a function that encrypts for the backup recipients, or undefined if there are no recipients. */
-async function snapshotSeal(
+async function createSnapshotEncryptor(
   host: Host,
   cluster: Cluster,
 ): Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined> {
@@ -69,7 +69,7 @@ export function identitiesOf(host: Host, cluster: Cluster | undefined): Database
 
 /** Snapshots are opened with the keys that open the bundle. */
 export function snapshotKeys(host: Host, cluster: Cluster): DatabaseKeys {
-  return { seal: () => snapshotSeal(host, cluster), identities: sourcesOf(host, cluster).identities };
+  return { seal: () => createSnapshotEncryptor(host, cluster), identities: sourcesOf(host, cluster).identities };
 }
 
 /** Whether the cluster has secrets yet. */

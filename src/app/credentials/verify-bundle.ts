@@ -1,6 +1,6 @@
 /** Verifies the bundle against the control planes' configs, for commands that need no full observation. */
 import { messageOf } from '../../base/errors.ts';
-import { Reach, type ReachParts } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions, type NodeSessionsOptions } from '../../observe/discovery/node-sessions.ts';
 import { bundleMatchFact } from '../../observe/facts/bundle-match.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
 import { unread } from '../../observe/facts/observation.ts';
@@ -19,13 +19,13 @@ export async function verifyBundle(host: Host, request: AccessRequest): Promise<
 
 /** Like `verifyBundle`, with the caller's connector and credentials. */
 export async function verifyBundleOver(
-  way: ReachParts,
+  way: NodeSessionsOptions,
   request: AccessRequest,
   signal: AbortSignal,
 ): Promise<BundleState> {
   const { cluster, bundle } = request;
   const render = createNodeRenderer(cluster, { bundle, features: samplesFor(cluster) });
-  const reach = new Reach(way);
+  const reach = new NodeSessions(way);
   const compare = async (node: NodeSpec): Promise<ComparedNode> => {
     const connection =
       (await reach.reachWithoutSearch(node.name, signal)) ?? (await reach.reach(node.name, 'thorough', signal));

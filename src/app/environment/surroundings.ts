@@ -3,7 +3,7 @@
  * folders, so a simulated run cannot leave anything for a real one to find.
  */
 import { join } from 'node:path';
-import { proxiesOf } from '../../base/proxy.ts';
+import { createProxySelector } from '../../base/proxy.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
 import { createFactoryFetch, createWorldDialer, type Dialer } from '../../base/world.ts';
 import type { Fetch } from '../../images/http.ts';
@@ -12,7 +12,7 @@ import type { KubernetesConnector } from '../../kubernetes/port.ts';
 import type { PortProbe } from '../../observe/discovery/tcp-probe.ts';
 import type { ProxmoxConnector } from '../../providers/proxmox/port.ts';
 import { createFileStore } from '../../store/file-store.ts';
-import { stateDirectory, type StatePlaces } from '../../store/paths.ts';
+import { stateDirectory, type StateEnvironment } from '../../store/paths.ts';
 import type { Store } from '../../store/port.ts';
 import type { TalosConnector } from '../../talos-api/port.ts';
 import type { Relay } from '../../providers/power/relayed-wire.ts';
@@ -45,7 +45,7 @@ export interface Surroundings {
   };
 }
 
-export function realSurroundings(places: StatePlaces): Surroundings {
+export function realSurroundings(places: StateEnvironment): Surroundings {
   const given = places.env['XDG_CACHE_HOME'];
   const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
   return {
@@ -59,8 +59,8 @@ export function realSurroundings(places: StatePlaces): Surroundings {
 }
 
 /** The fetch function for all downloads. It honours `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
-export function webFetch({ env }: Pick<StatePlaces, 'env'>, ca?: string): Fetch {
-  return proxiedFetch(proxiesOf(env), ca);
+export function webFetch({ env }: Pick<StateEnvironment, 'env'>, ca?: string): Fetch {
+  return proxiedFetch(createProxySelector(env), ca);
 }
 
 export function simulatedSurroundings(worldFile: string, clock: Clock): Surroundings {

@@ -6,7 +6,7 @@ import type { Step } from '../../lifecycle/core/step/step.ts';
 import { uncordon } from '../../lifecycle/core/precautions/uncordon.ts';
 import type { ApplyStatus, ClusterState } from '../watch/state.ts';
 import { createApplier } from './applier.ts';
-import { judgeRun, type Attempt } from './attempt.ts';
+import { classifyRunResult, type Attempt } from './attempt.ts';
 import { clustersBefore } from './order.ts';
 
 const CHANGE: Step = stepOf(changeConfig, {});
@@ -192,6 +192,6 @@ describe('a run', () => {
     ['that leaves the cluster unhealthy', { exit: 3 }, true, 'failed'],
     ['that leaves steps to a person', { exit: 2 }, true, 'ended'],
   ])('%s (%j, begun: %s) counts as %s', (_, result, hasBegun, kind) => {
-    expect(judgeRun({ outcomes: [], ...result } as never, hasBegun).kind).toBe(kind);
+    expect(classifyRunResult({ outcomes: [], ...result } as never, hasBegun).kind).toBe(kind);
   });
 });

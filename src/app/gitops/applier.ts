@@ -21,7 +21,7 @@ import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
 import type { Attempt, attempt } from './attempt.ts';
 import { rewrittenHint, type Branch } from './branch.ts';
-import { whyNotInTurn, type Order } from './order.ts';
+import { rolloutWaitReason, type Order } from './order.ts';
 import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
 import { applyCommand, remainderOf } from './remainder.ts';
 
@@ -94,7 +94,7 @@ class Decision {
       return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
     // The rollout order is checked only before the cluster's first run of this revision.
     const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
-    const why = this.#own === undefined ? await whyNotInTurn(state, parts) : undefined;
+    const why = this.#own === undefined ? await rolloutWaitReason(state, parts) : undefined;
     return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why });
   }
 
@@ -125,14 +125,14 @@ class Decision {
   /** Holds the revision back, but still cleans up after an interrupted run, for example by uncordoning. */
   async #hold(said: StatusReport): Promise<boolean> {
     this.#tell(said);
-    if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#whyNotNow() !== undefined) return false;
+    if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#delayReason() !== undefined) return false;
     const result = await this.#options.attempt(this.#turn, 'leftovers');
     if (result.kind === 'failed' || result.kind === 'refused') this.#pause(said);
     return result.kind === 'ended' && result.hasChanged;
   }
 
   async #run(): Promise<boolean> {
-    const notNow = this.#whyNotNow();
+    const notNow = this.#delayReason();
     if (notNow !== undefined) return this.#tell(notNow);
     const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#own?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
@@ -173,7 +173,7 @@ class Decision {
   }
 
   /** The reason to delay the run, if any. Other watchers' runs are left to the lock and the Lease, which also detect a dead holder. */
-  #whyNotNow(): StatusReport | undefined {
+  #delayReason(): StatusReport | undefined {
     const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
     if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
       return { state: 'waiting', message: `the cluster is being changed by ${sight.run.holder}` };

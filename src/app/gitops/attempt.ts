@@ -48,26 +48,29 @@ async function runUnattended(
     const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {
       commit: state.revision,
     });
-    return judgeRun(result, hasBegun);
+    return classifyRunResult(result, hasBegun);
   } catch (reason) {
-    return host.signal.aborted ? { kind: 'interrupted' } : judgeError(reason, false);
+    return host.signal.aborted ? { kind: 'interrupted' } : classifyRunError(reason, false);
   }
 }
 
-export function judgeRun({ exit, error, message, hint, outcomes, plan }: RunResult, hasBegun: boolean): Attempt {
+export function classifyRunResult(
+  { exit, error, message, hint, outcomes, plan }: RunResult,
+  hasBegun: boolean,
+): Attempt {
   // A failed step counts even if the run was stopped afterwards.
   const [failure] = outcomes.flatMap((one) =>
     one.kind === 'failed' && !(one.error instanceof BusyError) ? one.error : [],
   );
   if (failure !== undefined) return { kind: 'failed', message: failure.message, hint: failure.hint };
   if (exit === 130) return { kind: 'interrupted' };
-  if (error !== undefined) return judgeError(error, hasBegun);
+  if (error !== undefined) return classifyRunError(error, hasBegun);
   // Every step is done, and the cluster is not healthy.
   if (exit === 3) return { kind: hasBegun ? 'failed' : 'refused', message, hint };
   return { kind: 'ended', plan, hasChanged: outcomes.some(({ kind }) => kind === 'done') };
 }
 
-function judgeError(reason: unknown, hasBegun: boolean): Attempt {
+function classifyRunError(reason: unknown, hasBegun: boolean): Attempt {
   if (reason instanceof BusyError) return { kind: 'busy', message: messageOf(reason) };
   const { code, message, hint } = troubleOf(reason);
   return { kind: hasBegun || code === 'invalid-input' ? 'failed' : 'refused', message, hint };

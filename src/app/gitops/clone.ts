@@ -100,7 +100,7 @@ export class Clone {
     } finally {
       await rm(index.GIT_INDEX_FILE, { force: true });
     }
-    return removeOuterLinks(await realpath(tree));
+    return removeEscapingSymlinks(await realpath(tree));
   }
 
   async #create(tip: string): Promise<void> {
@@ -157,7 +157,7 @@ function loginOf(env: Host['env']): Host['env'] {
 }
 
 /** Checks every symlink before removing any, since one link may resolve through another. */
-async function removeOuterLinks(root: string): Promise<readonly string[]> {
+async function removeEscapingSymlinks(root: string): Promise<readonly string[]> {
   const outer: string[] = [];
   const walk = async (folder: string): Promise<void> => {
     for (const entry of await readdir(folder, { withFileTypes: true })) {

@@ -28,7 +28,7 @@ export function refuseUnknownNames({ first }: Order, states: readonly ClusterSta
 }
 
 /** Explains why the cluster must wait, or returns undefined. Uses the stored records, since other replicas may watch the earlier clusters. */
-export async function whyNotInTurn(
+export async function rolloutWaitReason(
   own: ClusterState,
   {
     order,

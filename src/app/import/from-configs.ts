@@ -103,7 +103,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const bundle = hasBundle ? own : await sampleBundle(FALLBACK_VERSIONS.talos, tools.random);
   const images = await imagesOf(configs, input, tools);
   const rendering = { bundle, hasBundle, variables: input.variables ?? [], readFile: tools.readFile };
-  const made = await fittingDraft(
+  const made = await draftWithoutConflictingKeys(
     configs,
     { secrets: input.paths.bundle, source: input.source, imageOf: images.imageOf },
     rendering,
@@ -216,7 +216,7 @@ interface Rendering extends Pick<FileCheck, 'readFile'> {
 }
 
 /** Drafts the file repeatedly, dropping any key that a patch would have to undo. This terminates, because each round drops at least one key. */
-async function fittingDraft(
+async function draftWithoutConflictingKeys(
   configs: readonly MachineConfig[],
   options: DraftOptions,
   rendering: Rendering,
@@ -227,7 +227,7 @@ async function fittingDraft(
     const remainders = await remaindersOf(made, rendering);
     const before = unfit.size;
     for (const [node, remainder] of remainders)
-      for (const key of unfitKeys(remainder))
+      for (const key of keysToDrop(remainder))
         unfit.add(`${node} ${key === 'links' && unfit.has(`${node} links`) ? 'vip' : key}`);
     if (unfit.size > before) continue;
     const all = [...remainders].map(([node, remainder]) => {
@@ -239,7 +239,7 @@ async function fittingDraft(
 }
 
 /** The keys to drop from the draft. Only `links` can cause a render error. */
-function unfitKeys(remainder: readonly Change[] | IchorError): readonly string[] {
+function keysToDrop(remainder: readonly Change[] | IchorError): readonly string[] {
   if (remainder instanceof IchorError) return ['links'];
   const undone = remainder.filter(({ kind }) => kind === 'delete');
   // Ignore the control plane label and taint, which Talos adds itself.

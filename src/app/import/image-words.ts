@@ -30,7 +30,7 @@ export function importedImageKeys(
   const isCustom = parsed?.kind === 'custom' && booted?.schematic === undefined;
   const content = isCustom
     ? { installer: withTag(parsed.reference, talos), kernelArgs: nonEmpty(kernelArgs) }
-    : ((schematic && namedContent(schematic, { ...machine, platform, kernelArgs })) ?? {
+    : ((schematic && schematicAsImageKeys(schematic, { ...machine, platform, kernelArgs })) ?? {
         schematic: id,
         kernelArgs: nonEmpty(kernelArgs),
       });
@@ -77,7 +77,7 @@ export function pinnedNotes(
 const GUEST_AGENT = 'qemu-guest-agent';
 
 /** Expresses a schematic as `image` keys. Undefined if the keys would produce a different image or reveal a secret. */
-function namedContent(
+function schematicAsImageKeys(
   schematic: Schematic,
   { talos, platform = 'metal', kernelArgs: more }: MachineImage,
 ): PlainMap | undefined {

@@ -54,7 +54,7 @@ interface ListedNode {
 const PARALLEL = 16;
 
 export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsInput, 'paths'>> {
-  const entry = await firstAnswer(access);
+  const entry = await readFirstReachableNode(access);
   const nodes = [entry.node];
   const failures = new Map<ListedNode, string>();
   const notes: ImportNote[] = [];
@@ -77,14 +77,17 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
   await readOthers(hosts.map((host) => ({ name: host, addresses: [host] })));
   // Ignore unreachable hosts that only the talosconfig lists: they may be load balancers or removed nodes.
   const missing = [...failures].filter(([one]) => listed.has(one) || access.nodes.includes(one.name));
-  return { ...inputOf(nodes, [...notes, ...missingNotes(missing, access)]), addons: await addonsOf(access, nodes) };
+  return {
+    ...inputOf(nodes, [...notes, ...missingNotes(missing, access)]),
+    addons: await readRunningAddons(access, nodes),
+  };
 }
 
 /**
  * Reads the add-ons through the first control plane that answers. A failure only adds a note, so that the import works while Kubernetes is
  * down.
  */
-async function addonsOf(access: ClusterAccess, nodes: readonly RunningNode[]): Promise<RunningAddons> {
+async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningNode[]): Promise<RunningAddons> {
   let why = 'no control plane answers';
   for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
     try {
@@ -142,7 +145,7 @@ async function using<T>(
   }
 }
 
-async function firstAnswer(
+async function readFirstReachableNode(
   access: ClusterAccess,
 ): Promise<{ readonly target: TalosTarget; readonly node: RunningNode }> {
   const reasons: IchorError[] = [];

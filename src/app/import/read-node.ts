@@ -8,7 +8,7 @@ import { diskKind, systemDiskKind, type Disk } from '../../talos-api/resources/d
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
-import { isInTryMode, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { kernelCmdlineKind, systemInformationKind } from '../../talos-api/resources/machine.ts';
 import { addressKind, hostnameKind, routeKind, type AddressStatus } from '../../talos-api/resources/network.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
@@ -65,7 +65,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
     // Skip hardware facts for a container, which reports its host's hardware.
     ...(!isContainer && {
       arch: version.arch,
-      ...cardsOf(links, own),
+      ...identifyingNics(links, own),
       ...(await hardwareOf(session, written, options)),
     }),
   };
@@ -80,7 +80,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
 
 async function configsOf(session: TalosNodeSession, options: CallOptions) {
   const { host } = session.target;
-  const held = await readHeldConfigs(session, options);
+  const held = await readActiveAndStoredConfigs(session, options);
   if (held === undefined)
     throw new IchorError('failed', `${host} runs no machine config`, {
       hint: 'The machine has not joined a cluster yet.',
@@ -123,7 +123,7 @@ function ownAddress(
  * Picks the NICs that identify the machine: the one with the main address, otherwise the ports of its bond or bridge, otherwise all with a
  * carrier.
  */
-function cardsOf(
+function identifyingNics(
   links: readonly Link[],
   own: AddressStatus | undefined,
 ): Pick<MachineFacts, 'macs' | 'hasSeveralCards'> {

@@ -8,14 +8,14 @@ const FIRST_DESCRIPTOR = 3;
 
 const ROLES = ['dhcp', 'proxydhcp', 'tftp', 'http'] as const satisfies readonly (keyof PassedSockets)[];
 
-export interface PassedBy {
+export interface SocketActivationContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly pid: number;
   portOf?(descriptor: number): OpenPort | undefined;
 }
 
 /** Assigns each socket a role by its `FileDescriptorName=`, falling back to its port. */
-export function passedSockets({ env, pid, portOf = portOfDescriptor }: PassedBy): PassedSockets {
+export function passedSockets({ env, pid, portOf = portOfDescriptor }: SocketActivationContext): PassedSockets {
   // A child of the intended process inherits the variables, but not the sockets.
   if (env['LISTEN_PID'] !== String(pid)) return {};
   const names = (env['LISTEN_FDNAMES'] ?? '').split(':');

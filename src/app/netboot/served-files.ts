@@ -28,7 +28,7 @@ export async function writeServedFile(path: string, content: string): Promise<vo
 }
 
 /** The matchbox groups that Ichor is not writing, keyed by path. */
-export async function groupsBeside(
+export async function readOtherMatchboxGroups(
   folder: string,
   own: ReadonlyMap<string, string>,
 ): Promise<ReadonlyMap<string, string>> {

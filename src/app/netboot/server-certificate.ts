@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { inspectCertificate } from '../../pki/inspect.ts';
 import { issueServerCertificate } from '../../pki/issue.ts';
-import { keyForNode } from '../../pki/keys.ts';
+import { toOpenSslPem } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import type { Random } from '../../base/system.ts';
 
@@ -30,5 +30,5 @@ export async function issueOwnCertificate(
     dnsNames: hosts.filter((host) => isIP(host) === 0),
     ipAddresses: hosts.filter((host) => isIP(host) !== 0),
   });
-  return { cert: crt, key: keyForNode(key) };
+  return { cert: crt, key: toOpenSslPem(key) };
 }

@@ -1,6 +1,6 @@
 /** Sets up access to a cluster's machines: connectors, credentials and candidate addresses. */
 import { isIP } from 'node:net';
-import type { ReachParts } from '../../observe/discovery/node-sessions.ts';
+import type { NodeSessionsOptions } from '../../observe/discovery/node-sessions.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import { isSameAuthority } from '../../secrets/talosconfig.ts';
@@ -28,7 +28,7 @@ export interface AccessRequest {
 }
 
 export interface OpenedAccess {
-  readonly way: ReachParts;
+  readonly way: NodeSessionsOptions;
   readonly credentials: Credentials;
 }
 
@@ -53,7 +53,7 @@ export function talosNetwork({
   clock,
   dialer,
   ports,
-}: Surroundings): Pick<ReachParts, 'clock' | 'connector' | 'probe'> {
+}: Surroundings): Pick<NodeSessionsOptions, 'clock' | 'connector' | 'probe'> {
   return {
     clock,
     connector: ports?.talos ?? createTalosConnector({ clock, dialer }),

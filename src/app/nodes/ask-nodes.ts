@@ -1,7 +1,7 @@
 /** Runs the same query on several nodes in parallel. Unreachable nodes are listed in the result instead of failing the call. */
 import { messageOf } from '../../base/errors.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
@@ -20,7 +20,7 @@ export async function askNodes<T>(
   question: (node: NodeSpec, session: TalosNodeSession) => Promise<T>,
 ): Promise<NodeAnswers<T>> {
   if (nodes.length === 0) return { answers: [], silent: [] };
-  const reach = new Reach((await openAccess(host, request)).way);
+  const reach = new NodeSessions((await openAccess(host, request)).way);
   const limiter = createLimiter(32);
   const ask = async (
     node: NodeSpec,

@@ -1,6 +1,6 @@
 /** Reads node details that an observation omits: hardware, disk usage and logs. */
 import { messageOf } from '../../base/errors.ts';
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { Mount, MemoryUsage, TalosVersion } from '../../talos-api/port-node.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { processorModelKind, type ProcessorModel } from '../../talos-api/resources/hardware.ts';
@@ -75,7 +75,7 @@ async function withNode<T>(
   node: string,
   task: (session: TalosNodeSession) => Promise<T>,
 ): Promise<T> {
-  const reach = new Reach((await openAccess(host, request)).way);
+  const reach = new NodeSessions((await openAccess(host, request)).way);
   try {
     return await task((await openNode(reach, request.cluster, node, host.signal)).session);
   } finally {

@@ -1,12 +1,12 @@
 /** Opens the API of one node of the file, or says why it cannot be opened. */
 import { IchorError } from '../../base/errors.ts';
 import type { NodeConnection, OpenConnection } from '../../observe/discovery/node-connection.ts';
-import type { Reach } from '../../observe/discovery/node-sessions.ts';
+import type { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 
 /** Connects directly, or through a reachable control plane. */
 export async function openNode(
-  reach: Reach,
+  reach: NodeSessions,
   cluster: Cluster,
   node: string,
   signal: AbortSignal,
@@ -37,7 +37,7 @@ export async function openNode(
 }
 
 async function reachViaControlPlane(
-  reach: Reach,
+  reach: NodeSessions,
   cluster: Cluster,
   node: string,
   signal: AbortSignal,

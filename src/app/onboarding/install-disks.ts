@@ -10,7 +10,7 @@ export interface DiskOption {
 }
 
 /** The preferred install disk size: enough for workload images, while leaving larger disks for data. */
-const ROOMY_BYTES = 48 * 2 ** 30;
+const PREFERRED_DISK_BYTES = 48 * 2 ** 30;
 
 /** Signatures of boot media: an ISO file system, and the partition labels of xorriso and Ventoy. */
 const BOOT_MEDIUM = /^(iso9660|Gap\d|ISOHybrid\d?|EFI boot partition|VTOYEFI|Ventoy)$/i;
@@ -45,14 +45,14 @@ export function proposedDisk(machine: Survey): DiskOption | undefined {
   );
 }
 
-/** Prefers blank disks, then those of at least `ROOMY_BYTES`, then SSDs, then the size closest to `ROOMY_BYTES`. */
+/** Prefers blank disks, then those of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
 function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
   const rank = (disk: ObservedDisk): readonly number[] =>
     [
       !isBlankDisk(disk),
-      disk.sizeBytes < ROOMY_BYTES,
+      disk.sizeBytes < PREFERRED_DISK_BYTES,
       disk.rotational === true,
-      Math.abs(disk.sizeBytes - ROOMY_BYTES),
+      Math.abs(disk.sizeBytes - PREFERRED_DISK_BYTES),
     ].map(Number);
   const other = rank(right);
   return (

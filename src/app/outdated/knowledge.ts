@@ -7,7 +7,7 @@ import { wallClock, withDeadline } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import { RELEASES_READ_ON } from '../../catalog/releases.ts';
-import { innermost } from '../../images/http.ts';
+import { rootCauseMessage } from '../../images/http.ts';
 import type { Host } from '../environment/host.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 import type { Component } from './components.ts';
@@ -52,7 +52,7 @@ export async function withPublishedReleases(
     [...feeds].map(([name, feed]) =>
       ask(host, surroundings, feed).then(
         (releases) => cache.set(name, { asOf: now, releases }),
-        (reason: unknown) => failures.set(name, innermost(reason)),
+        (reason: unknown) => failures.set(name, rootCauseMessage(reason)),
       ),
     ),
   );

@@ -74,7 +74,7 @@ function obstacleFor(component: Component, all: readonly Component[]): Obstacle 
   if (component.nodes === undefined) {
     const coming = kubernetes.flatMap((one) => updateOf(one, all).compatible ?? []);
     return (release) =>
-      skipObstacle(component, release) ??
+      skippedMinorObstacle(component, release) ??
       [...present, ...coming].map((version) => rangeObstacle(component.name, release, version)).find(Boolean);
   }
   return ({ version }) => {
@@ -109,7 +109,7 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
   );
 }
 
-function skipObstacle(component: Component, { version: to }: Release): string | undefined {
+function skippedMinorObstacle(component: Component, { version: to }: Release): string | undefined {
   const [from = ''] = versionsOf(component);
   const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
   return next && `it takes one minor at a time, so apply ${next} first`;

@@ -9,7 +9,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { optional } from '../../base/record.ts';
 import { canonicalIp } from '../../spec/ip.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { wantedLinks } from '../../spec/network/wanted-links.ts';
+import { desiredLinks } from '../../spec/network/wanted-links.ts';
 import type { Confinement, Host } from '../environment/host.ts';
 import { IchorError } from '../../base/errors.ts';
 
@@ -99,7 +99,7 @@ export function findNode({ nodes }: Cluster, word: string): NodeSpec | undefined
 }
 
 function addressesOf(node: NodeSpec): readonly string[] {
-  const ofLinks = wantedLinks(node, undefined).flatMap((link) =>
+  const ofLinks = desiredLinks(node, undefined).flatMap((link) =>
     [link, ...link.vlans].flatMap(({ addresses }) => addresses),
   );
   return [wantedIp(node) ?? [], ofLinks].flat().map((address) => canonicalIp(address.replace(/\/\d+$/, '')));

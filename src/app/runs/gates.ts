@@ -13,7 +13,7 @@ const HTTP_MS = 10_000;
 const COMMAND_MS = 10 * 60_000;
 const LONGEST_TEXT = 200;
 /** Only the tail of a command's output is kept, since some commands print megabytes. */
-const KEPT_TEXT = 10_000;
+const OUTPUT_TAIL_LENGTH = 10_000;
 
 /** Returns undefined if the cluster has no gates. */
 export function declaredGates(
@@ -31,7 +31,7 @@ export function declaredGates(
         .map(async (gate) => {
           const why =
             'http' in gate
-              ? await askServer(gate.http, signal)
+              ? await checkHttpGate(gate.http, signal)
               : 'command' in gate
                 ? await runCommand(gate.command, around)
                 : undefined;
@@ -68,7 +68,7 @@ function commandEnvironment(
 }
 
 /** Passes on any 2xx status. Redirects fail, since they may lead to a login page. The URL's credentials and query are sent but never shown. */
-async function askServer(address: string, signal: AbortSignal): Promise<string | undefined> {
+async function checkHttpGate(address: string, signal: AbortSignal): Promise<string | undefined> {
   const url = new URL(address);
   const shown = `${url.origin}${url.pathname}`;
   try {
@@ -107,7 +107,10 @@ function runCommand(
     const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
     const said = { stdout: '', stderr: '' };
     for (const stream of ['stdout', 'stderr'] as const)
-      child[stream].on('data', (chunk: Buffer) => (said[stream] = (said[stream] + chunk.toString()).slice(-KEPT_TEXT)));
+      child[stream].on(
+        'data',
+        (chunk: Buffer) => (said[stream] = (said[stream] + chunk.toString()).slice(-OUTPUT_TAIL_LENGTH)),
+      );
     const fail = (how: string): void => {
       const last = `${said.stdout}\n${said.stderr}`.trimEnd().split('\n').at(-1) ?? '';
       const text = visibleText(last).slice(0, LONGEST_TEXT);

@@ -7,9 +7,9 @@ import { wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { SIMULATED_LOGIN, SIMULATED_POWER, socketKey, type Dialer } from '../../base/world.ts';
 import { createBootOrderer } from '../../netboot/boot/orderer.ts';
-import { createPowerOf, type PowerOf } from '../../providers/power/machines.ts';
-import { createRelayedWire, type WireCall } from '../../providers/power/relayed-wire.ts';
-import { createSystemWire } from '../../providers/power/system-wire.ts';
+import { createPowerLookup, type PowerLookup } from '../../providers/power/machines.ts';
+import { createRelayedTransport, type PowerTransportCall } from '../../providers/power/relayed-wire.ts';
+import { createSystemTransport } from '../../providers/power/system-wire.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
@@ -25,7 +25,7 @@ export interface PowerOptions {
 }
 
 /** Secrets and connections are opened lazily, when a node is first used. */
-export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerOptions): PowerOf {
+export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerOptions): PowerLookup {
   const { clock, dialer, simulated, store, ports } = surroundings;
   const standing = {
     journal: store.journal,
@@ -34,8 +34,8 @@ export function openPower(host: Host, { cluster, clusterId, surroundings, machin
   };
   const common = { cluster, clock, machines, bootServer: (node: string) => createBootOrderer(standing, clock, node) };
   if (simulated !== undefined) {
-    const wire = createRelayedWire(ports?.power ?? ((call, signal) => askSimulator(dialer, call, signal)));
-    return createPowerOf({
+    const wire = createRelayedTransport(ports?.power ?? ((call, signal) => askSimulator(dialer, call, signal)));
+    return createPowerLookup({
       ...common,
       wire,
       sampleLogin: SIMULATED_LOGIN,
@@ -44,9 +44,9 @@ export function openPower(host: Host, { cluster, clusterId, surroundings, machin
     });
   }
   const resolver = resolverOf(host, cluster);
-  return createPowerOf({
+  return createPowerLookup({
     ...common,
-    wire: createSystemWire({ cwd: dirname(resolve(host.cwd, cluster.file)), env: host.env }),
+    wire: createSystemTransport({ cwd: dirname(resolve(host.cwd, cluster.file)), env: host.env }),
     secret: (reference) => resolver.resolve(reference),
     authority: async (path) => readAuthority(host, path),
   });
@@ -64,7 +64,11 @@ function readAuthority({ cwd }: Host, path: string): string {
   }
 }
 
-async function askSimulator(dialer: Dialer, call: WireCall, signal: AbortSignal | undefined): Promise<unknown> {
+async function askSimulator(
+  dialer: Dialer,
+  call: PowerTransportCall,
+  signal: AbortSignal | undefined,
+): Promise<unknown> {
   const socket = dialer.dial(SIMULATED_POWER.host, SIMULATED_POWER.port);
   if (socket === undefined) return undefined;
   const request = { method: 'POST', body: JSON.stringify(call), signal: signal ?? null };

@@ -7,7 +7,7 @@ import { createServerInspector } from '../../kubernetes/server-look.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import type { EventSink } from '../../lifecycle/core/index.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../lifecycle/lifecycle.ts';
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
@@ -72,7 +72,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   const surroundings = withDnsNames(request.surroundings, cluster);
   const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
   const { way, credentials } = await openAccess(host, { cluster, bundle, surroundings, at: request.at });
-  const reach = new Reach(way);
+  const reach = new NodeSessions(way);
   const configs = await configsOf(host, request, reach).catch((reason: unknown) => {
     reach.close();
     throw reason;
@@ -156,7 +156,7 @@ function bundleParts(
 async function configsOf(
   host: Host,
   request: SessionRequest,
-  reach: Reach,
+  reach: NodeSessions,
 ): Promise<Pick<LifecycleParts, 'rendered' | 'secretsMade'>> {
   const { cluster, bundle } = request;
   // Simulated machines get no real secret.
@@ -165,7 +165,7 @@ async function configsOf(
   const { features, ephemeral } = usesSamples
     ? sampleFeatures(host, cluster)
     : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent' });
-  if ('draft' in bundle) await searchMeanwhile(reach, host.signal);
+  if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
   const configs = renderAll(cluster, secrets);
   // A partial check is enough, since each machine validates its own config before applying it.
@@ -190,7 +190,7 @@ async function configsOf(
  * Scans for a new cluster's machines while another thread generates its keys. Waits for the scan, because rendering configs would block the
  * handling of replies.
  */
-async function searchMeanwhile(reach: Reach, signal: AbortSignal): Promise<void> {
+async function scanDuringKeyGeneration(reach: NodeSessions, signal: AbortSignal): Promise<void> {
   // Each machine's call adds a listener, so disable Node's leak warning.
   setMaxListeners(0, signal);
   await reach.searchAhead(signal);

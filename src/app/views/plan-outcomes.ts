@@ -37,7 +37,7 @@ const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
 const MAX_DETAILED_ROWS = 8;
 const MAX_SETTINGS = 14;
 
-export function goalOf(scene: PlanViewInput): string {
+export function planHeadline(scene: PlanViewInput): string {
   const { plan, cluster } = scene;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;

@@ -77,7 +77,7 @@ function erasedRows(scene: PlanViewInput): readonly RiskRow[] {
     const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
     return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(scene, step) };
   });
-  const further = furtherErasures(scene).map((consent) => {
+  const further = erasuresWithoutStep(scene).map((consent) => {
     const { node = 'cluster', loss } = consent;
     return { node, text: loss.replace(`${node} would lose `, ''), consents: [consent] };
   });
@@ -104,7 +104,7 @@ function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): rea
 }
 
 /** Losses that no step of this plan lists itself: the data disks of a VM, and what a later round erases. */
-function furtherErasures(scene: PlanViewInput): readonly PlannedConsent[] {
+function erasuresWithoutStep(scene: PlanViewInput): readonly PlannedConsent[] {
   const { steps, consents = [] } = scene.plan;
   const listed = new Set(steps.flatMap((step) => erasuresOf(scene, step)));
   return consents.filter(
@@ -133,7 +133,7 @@ function flagOf(planned: readonly PlannedConsent[]): string {
 /** Omits optional consents: a missing one appears beside the change it blocks, and a given one appears as a step. */
 function consentRows(scene: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = scene;
-  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...furtherErasures(scene)]);
+  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...erasuresWithoutStep(scene)]);
   const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({

@@ -7,7 +7,7 @@ import { sizeOf } from './plan-scene.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
 
 /** True if the event is worth showing to the user. `progress` must already include the event. */
-export function isChange(event: RunEvent, { steps }: Progress): boolean {
+export function isWorthShowing(event: RunEvent, { steps }: Progress): boolean {
   switch (event.kind) {
     case 'step-started': {
       const step = steps.get(event.step ?? '')?.step;

@@ -8,7 +8,7 @@ import { openBundle } from '../credentials/secrets.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
 import { RunFinder } from './active-run.ts';
 import { InterruptibleSleep, bounded } from './bounded.ts';
-import type { GoodFile, WatchedFile } from './files.ts';
+import type { LoadedClusterFile, WatchedFile } from './files.ts';
 import type { Actor, Ownership } from './seams.ts';
 import { WatchSession, type Opened } from './session.ts';
 import { digestOfSpec } from './spec-digest.ts';
@@ -28,8 +28,8 @@ const CLAIM_AGAIN_MS = 2_000;
 /** Retry delay for opening secrets, whose provider may have been down. */
 const OPEN_AGAIN_MS = 5 * 60_000;
 
-interface Acting {
-  readonly of: GoodFile;
+interface RunningActor {
+  readonly of: LoadedClusterFile;
   readonly ended: Promise<void>;
   readonly superseded: AbortController;
 }
@@ -39,16 +39,18 @@ export class ClusterLoop {
   readonly #bell = new InterruptibleSleep();
   readonly #life = new AbortController();
   readonly #runs: RunFinder;
-  readonly #acting = new Map<Actor, Acting>();
+  readonly #acting = new Map<Actor, RunningActor>();
   /** For each actor, the number of polls that had started when it last finished. */
   readonly #actedUntil = new Map<Actor, number>();
   #begun = 0;
   #lead = 0;
   #file: WatchedFile;
   #state: ClusterState;
-  #session: { readonly of: GoodFile; readonly revision: string | undefined; readonly live: WatchSession } | undefined;
-  #unopened: { readonly of: GoodFile; readonly at: number; readonly error: Trouble } | undefined;
-  #opening: GoodFile | undefined;
+  #session:
+    | { readonly of: LoadedClusterFile; readonly revision: string | undefined; readonly live: WatchSession }
+    | undefined;
+  #unopened: { readonly of: LoadedClusterFile; readonly at: number; readonly error: Trouble } | undefined;
+  #opening: LoadedClusterFile | undefined;
   #looking: Promise<void> | undefined;
 
   constructor(parts: LoopParts, file: WatchedFile) {
@@ -181,7 +183,7 @@ export class ClusterLoop {
   }
 
   /** Opens a session for the current files. Keeps the previous session if that fails, for example on their secrets. */
-  async #open(good: GoodFile, signal: AbortSignal): Promise<WatchSession> {
+  async #open(good: LoadedClusterFile, signal: AbortSignal): Promise<WatchSession> {
     const { surroundings } = this.#parts;
     const [before, at, { revision }] = [this.#session, monotonic(surroundings.clock), this.#file];
     const hasJustFailed = this.#unopened?.of === good && at - this.#unopened.at < OPEN_AGAIN_MS;
@@ -248,7 +250,7 @@ export class ClusterLoop {
       this.#set('changed', { failingActors: isFailing ? [...before, name] : before.filter((one) => one !== name) });
   }
 
-  #hostOf({ host }: GoodFile, signal: AbortSignal): Host {
+  #hostOf({ host }: LoadedClusterFile, signal: AbortSignal): Host {
     const { emit } = this.#parts;
     const say = (said: string): void => {
       const text = said.replace(/^warning: /, '');

@@ -12,7 +12,7 @@ import type { SourceFiles } from './seams.ts';
 import { troubleOf, type Trouble } from './state.ts';
 
 /** A successfully loaded cluster file. The object is reused until a file changes. */
-export interface GoodFile {
+export interface LoadedClusterFile {
   readonly spec: Cluster;
   readonly host: Host;
 }
@@ -22,7 +22,7 @@ export interface WatchedFile {
   readonly name: string;
   readonly file: string;
   /** The last version that loaded without errors. */
-  readonly good: GoodFile | undefined;
+  readonly good: LoadedClusterFile | undefined;
   readonly revision: string | undefined;
   readonly error: Trouble | undefined;
 }

@@ -51,7 +51,7 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
 }
 
 /** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */
-export function canJudge(
+export function canResolveProblem(
   { sight, reports, lookedAt }: ClusterState,
   { name, node, subject, reportedBy }: Problem,
 ): boolean {

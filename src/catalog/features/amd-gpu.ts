@@ -63,7 +63,7 @@ function hasOperator({ options }: FeatureUse): boolean {
 
 /** The operator's node selector. The cluster file lists the GPU nodes, so feature discovery need not recognise the card. */
 const OPERATOR_LABEL = { 'feature.node.kubernetes.io/amd-gpu': 'true' };
-const EVERYWHERE = [{ operator: 'Exists' }];
+const TOLERATE_ALL = [{ operator: 'Exists' }];
 
 /** ROCm/gpu-operator v1.5.1 helm-charts-k8s/values.yaml */
 const OPERATOR_VALUES = {
@@ -78,8 +78,8 @@ const OPERATOR_VALUES = {
     spec: {
       selector: OPERATOR_LABEL,
       driver: { enable: false },
-      devicePlugin: { devicePluginTolerations: EVERYWHERE, nodeLabellerTolerations: EVERYWHERE },
-      metricsExporter: { tolerations: EVERYWHERE },
+      devicePlugin: { devicePluginTolerations: TOLERATE_ALL, nodeLabellerTolerations: TOLERATE_ALL },
+      metricsExporter: { tolerations: TOLERATE_ALL },
     },
   },
 };

@@ -5,7 +5,7 @@ import { isAtLeastMinor } from '../version.ts';
 import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
 import type {
-  BackupWants,
+  BackupSpec,
   FeatureDefinition,
   FeatureDocument,
   FeatureFile,
@@ -117,7 +117,7 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
 }
 
 /** Picks the age recipient. `LAST_RELEASE` parses only X25519 keys. Other key types contain a second `1` separator, as in `age1pq1…`. */
-function recipientOf(backup: BackupWants | undefined, version = LAST_RELEASE): string | undefined {
+function recipientOf(backup: BackupSpec | undefined, version = LAST_RELEASE): string | undefined {
   const recipients = backup?.recipients ?? [];
   return recipients.find((key) => /^age1[^1]+$/.test(key)) ?? (version === LAST_RELEASE ? undefined : recipients[0]);
 }
@@ -130,7 +130,7 @@ function addonOf(use: FeatureUse): FeatureAddon {
     accessKeyId = { env: 'AWS_ACCESS_KEY_ID' },
     secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' },
   } = use.cluster.backup?.s3 ?? {};
-  const pod = { metadata: { labels: LABELS }, spec: podOf(use, version) };
+  const pod = { metadata: { labels: LABELS }, spec: backupPodSpec(use, version) };
   return {
     version,
     namespace,
@@ -179,7 +179,7 @@ function storeVariables(
 }
 
 /** The pod meets the Pod Security level `restricted`. */
-function podOf({ cluster: { name, backup } }: FeatureUse, version: string): FeatureDocument {
+function backupPodSpec({ cluster: { name, backup } }: FeatureUse, version: string): FeatureDocument {
   const { bucket, prefix } = parseS3Address(backup?.to ?? '') ?? {};
   const hasCa = backup?.s3.ca !== undefined;
   const isRelease = version === LAST_RELEASE;

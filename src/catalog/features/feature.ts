@@ -64,11 +64,11 @@ export interface FeatureCluster {
   readonly nodesSharing: (option: string) => number;
   /** The lowest Talos version among the nodes with this feature. */
   readonly oldestTalos?: string;
-  readonly backup?: BackupWants | undefined;
+  readonly backup?: BackupSpec | undefined;
 }
 
 /** `backup` in the cluster file. */
-export interface BackupWants {
+export interface BackupSpec {
   /** An `s3://…` URL, or a folder resolved relative to the cluster file. */
   readonly to: string | undefined;
   /** The two access keys are unresolved secret references. */

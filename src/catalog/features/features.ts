@@ -19,7 +19,7 @@ import { ISCSI, NFS } from './storage.ts';
 import { TAILSCALE } from './tailscale.ts';
 import { BIRD, CLOUDFLARED, NEBULA, NETBIRD, NEWT, ZEROTIER } from './tunnels.ts';
 
-const OWN: readonly FeatureDefinition[] = [
+const STANDALONE_FEATURES: readonly FeatureDefinition[] = [
   TAILSCALE,
   CLOUDFLARED,
   NETBIRD,
@@ -52,13 +52,13 @@ const OWN: readonly FeatureDefinition[] = [
 
 /** Storage hardware profiles are also available as features. The profile supplies the feature's image settings. */
 export const FEATURES: readonly FeatureDefinition[] = [
-  ...OWN,
+  ...STANDALONE_FEATURES,
   ...GUEST_AND_STORAGE_PROFILES.filter(
-    ({ group, name }) => group === 'storage' && !OWN.some((feature) => feature.name === name),
-  ).map(ofProfile),
+    ({ group, name }) => group === 'storage' && !STANDALONE_FEATURES.some((feature) => feature.name === name),
+  ).map(featureFromProfile),
 ];
 
-function ofProfile(profile: HardwareProfile): FeatureDefinition {
+function featureFromProfile(profile: HardwareProfile): FeatureDefinition {
   const { name, title, extensions, kernelArgs = [], checks, notes, source } = profile;
   return {
     name,

@@ -15,7 +15,7 @@ import type {
 } from './feature.ts';
 import { featureNodeLabels, featureNodeSelector, runtimeClass } from './in-cluster.ts';
 import { textOption } from './options.ts';
-import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
+import { KVM, lintNestedVirtualisation, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
 const NAME = 'kata-firecracker';
 
@@ -42,11 +42,11 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
     const snapshotter = snapshotterOf(use);
     return snapshotter === undefined ? { documents } : { documents, containerd: containerdTables(use, snapshotter) };
   },
-  gate: gateOf,
-  lint: (use) => [...needsKvm(use), ...lintFirecracker(use)],
+  gate: snapshotterGate,
+  lint: (use) => [...lintNestedVirtualisation(use), ...lintFirecracker(use)],
   // Without a snapshotter the feature only adds the extension.
   checks: (use) => {
-    const gate = gateOf(use);
+    const gate = snapshotterGate(use);
     if (gate === undefined) return [KVM];
     return [KVM, { kind: 'gate', gate }, { kind: 'runtime-class', handler: 'kata-fc' }, OTHER_KERNEL];
   },
@@ -155,7 +155,7 @@ function pluginOf(snapshotter: string): string {
  * The prerequisites for enabling the snapshotter. If a snapshotter fails to load, the CRI plugin fails too (containerd
  * plugins/metadata/plugin.go). devmapper fails without its pool, whereas blockfile is only skipped without its scratch file.
  */
-function gateOf(use: FeatureUse): FeatureGate | undefined {
+function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
   const snapshotter = snapshotterOf(use);
   if (snapshotter === undefined) return undefined;
   const firecracker: GateCondition = {

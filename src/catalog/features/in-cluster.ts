@@ -4,7 +4,7 @@ import type { FeatureDocument, FeatureUse } from './feature.ts';
 
 export const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
-export interface RuntimeClassWants {
+export interface RuntimeClassOptions {
   /** The feature's name, used in the node label. */
   readonly feature: string;
   readonly name: string;
@@ -13,7 +13,7 @@ export interface RuntimeClassWants {
 }
 
 /** A RuntimeClass that schedules its pods on nodes with the runtime. */
-export function runtimeClass(wants: RuntimeClassWants, use: FeatureUse): FeatureDocument {
+export function runtimeClass(wants: RuntimeClassOptions, use: FeatureUse): FeatureDocument {
   const { feature, name, handler, overhead } = wants;
   return {
     apiVersion: 'node.k8s.io/v1',

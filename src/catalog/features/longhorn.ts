@@ -31,7 +31,7 @@ export const LONGHORN: FeatureDefinition = {
     documents: [
       ...longhornDocuments(use),
       ...defaultDisk(use),
-      ...earlyImageClearing(use),
+      ...earlyImageGcDocuments(use),
       ...featureNodeLabels('longhorn', use),
     ],
   }),
@@ -178,7 +178,7 @@ function defaultDisk({ options, node }: FeatureUse): readonly FeatureDocument[] 
 }
 
 /** Longhorn stops using all disks of a node under DiskPressure, so unused images must be deleted before that. */
-function earlyImageClearing({ node }: FeatureUse): readonly FeatureDocument[] {
+function earlyImageGcDocuments({ node }: FeatureUse): readonly FeatureDocument[] {
   if (node.isPatched('imageGCHighThresholdPercent')) return [];
   return isAtLeastMinor(node.talos, '1.14')
     ? [talosDocument('KubeletConfig', { config: EARLY_IMAGE_CLEARING })]

@@ -68,13 +68,17 @@ function unknownOption(definition: FeatureDefinition, name: string): FeatureRema
   };
 }
 
-interface Written {
+interface OptionInput {
   readonly option: FeatureOption;
   readonly value: unknown;
   readonly isReference: (value: unknown) => boolean;
 }
 
-function wrongValue(feature: string, name: string, { option, value, isReference }: Written): FeatureRemark | undefined {
+function wrongValue(
+  feature: string,
+  name: string,
+  { option, value, isReference }: OptionInput,
+): FeatureRemark | undefined {
   const path = `features.${feature}.${name}`;
   if (option.kind === 'secret' && (typeof value === 'string' || typeof value === 'number')) {
     return {

@@ -1,7 +1,7 @@
 /** Container runtimes besides runc: Kata, gVisor, and simple ones that need only an extension and a RuntimeClass. */
 import type { FeatureDefinition } from './feature.ts';
 import { featureNodeLabels, runtimeClass } from './in-cluster.ts';
-import { KVM, needsKvm, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
+import { KVM, lintNestedVirtualisation, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
 const RUNTIME_REMOVAL = [
   'Remove the pods that use the RuntimeClass first.',
@@ -14,7 +14,7 @@ export const KATA: FeatureDefinition = {
   title: 'Kata Containers: pods in virtual machines (Cloud Hypervisor)',
   options: {},
   image: () => ({ extensions: ['kata-containers'] }),
-  lint: needsKvm,
+  lint: lintNestedVirtualisation,
   checks: () => [KVM, { kind: 'runtime-class', handler: 'kata' }, OTHER_KERNEL],
   // The overhead values come from the extension's documentation.
   manifests: (use) => [

@@ -19,7 +19,7 @@ export function ownKernelProof(runtimeClassName: string): FeatureProof {
   };
 }
 
-export function needsKvm({ node }: FeatureUse): readonly FeatureRemark[] {
+export function lintNestedVirtualisation({ node }: FeatureUse): readonly FeatureRemark[] {
   if (!node.isVirtual) return [];
   return [
     {

@@ -72,12 +72,12 @@ export function findBoard(name: string): HardwareProfile | undefined {
 }
 
 /** Finds the overlay behind a product's name, such as `raspberry-pi-5` or `Rock 5B`. */
-export function boardMeantBy(text: string): string | undefined {
-  const word = squeezed(text);
+export function guessBoard(text: string): string | undefined {
+  const word = normalizeBoardName(text);
   if (/^(raspberry|raspi|rpi|pi\d|cm[45]$)/.test(word)) return word.includes('5') ? 'rpi_5' : 'rpi_generic';
-  return BOARD_PROFILES.find(({ name }) => squeezed(name) === word)?.name;
+  return BOARD_PROFILES.find(({ name }) => normalizeBoardName(name) === word)?.name;
 }
 
-function squeezed(name: string): string {
+function normalizeBoardName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z0-9]|^radxa|^turing/g, '');
 }

@@ -1,7 +1,7 @@
 /** Looking hardware profiles up, and suggesting them from what a machine reports of itself. */
 import { nearest } from '../nearest.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { BOARD_PROFILES, boardMeantBy } from './boards.ts';
+import { BOARD_PROFILES, guessBoard } from './boards.ts';
 import { GUEST_AND_STORAGE_PROFILES } from './guests-and-storage.ts';
 import { MACHINE_PROFILES } from './machines.ts';
 import type { Detection, HardwareProfile, KernelModule, PciPattern } from './profile.ts';
@@ -22,7 +22,7 @@ export type HardwareLookup =
 export function findHardware(name: string): HardwareLookup {
   const profile = BY_NAME.get(name);
   if (profile !== undefined) return { kind: 'exact', profile };
-  const guess = boardMeantBy(name) ?? nearest(name, BY_NAME.keys()) ?? guessProfile(name);
+  const guess = guessBoard(name) ?? nearest(name, BY_NAME.keys()) ?? guessProfile(name);
   return guess === undefined ? { kind: 'unknown', name } : { kind: 'unknown', name, nearest: guess };
 }
 
@@ -77,7 +77,7 @@ export function suggestHardware(inventory: MachineInventory): readonly HardwareP
     ({ detect, group }) => detect !== undefined && (group !== 'cpu' || guests.length === 0) && fits(detect, inventory),
   );
   const covered = machines.filter(
-    (profile) => !machines.some((other) => other !== profile && isMoreParticular(other, profile, inventory)),
+    (profile) => !machines.some((other) => other !== profile && isMoreSpecific(other, profile, inventory)),
   );
   return [...covered, ...guests];
 }
@@ -101,7 +101,7 @@ function matches(pattern: PciPattern, device: PciDevice): boolean {
 }
 
 /** True if both profiles match the same device, but only `other` matches by product id. */
-function isMoreParticular(other: HardwareProfile, profile: HardwareProfile, inventory: MachineInventory): boolean {
+function isMoreSpecific(other: HardwareProfile, profile: HardwareProfile, inventory: MachineInventory): boolean {
   const general = profile.detect?.pci?.filter(({ products }) => products === undefined) ?? [];
   const particular = other.detect?.pci?.filter(({ products }) => products !== undefined) ?? [];
   return inventory.pci.some(

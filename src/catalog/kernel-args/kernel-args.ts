@@ -21,7 +21,7 @@ export function keyOf(argument: string): string {
   return equals < 0 ? text : text.slice(0, equals);
 }
 
-export interface CommandLineWants {
+export interface CommandLineOptions {
   readonly talos: string;
   readonly platform: string;
   readonly arch: 'amd64' | 'arm64';
@@ -35,20 +35,20 @@ export interface CommandLineWants {
  * The command line that the imager writes, in its order (Talos `pkg/machinery/kernel/kernel.go` and `pkg/imager`), with the
  * extra arguments applied: `console` and `talos.platform` are replaced, everything else is appended, `-` removes.
  */
-export function commandLine(wants: CommandLineWants): readonly string[] {
+export function commandLine(wants: CommandLineOptions): readonly string[] {
   return applyExtra(
     [...platformArgs(wants), ...(wants.medium === 'iso' ? ['talos.halt_if_installed=1'] : []), ...defaultArgs(wants)],
     wants.extra ?? [],
   );
 }
 
-function platformArgs({ platform, arch }: CommandLineWants): readonly string[] {
+function platformArgs({ platform, arch }: CommandLineOptions): readonly string[] {
   const consoles =
     platform === 'metal' ? (arch === 'amd64' ? ['console=tty0'] : ['console=ttyAMA0', 'console=tty0']) : [];
   return [`talos.platform=${platform}`, ...consoles];
 }
 
-function defaultArgs({ talos, secureboot, platform }: CommandLineWants): readonly string[] {
+function defaultArgs({ talos, secureboot, platform }: CommandLineOptions): readonly string[] {
   const is = (minor: string): boolean => isAtLeastMinor(talos, minor);
   return [
     ...(is('1.14') ? [] : ['init_on_alloc=1']),

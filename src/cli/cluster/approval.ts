@@ -57,6 +57,6 @@ export async function askForText(
 }
 
 /** Returns a yes/no prompt function, or undefined if there is no terminal. */
-export function askerOf(context: IchorContext): ((question: string) => Promise<boolean>) | undefined {
+export function createYesNoPrompt(context: IchorContext): ((question: string) => Promise<boolean>) | undefined {
   return canAsk(context) ? (question) => askYesOrNo(context, question) : undefined;
 }

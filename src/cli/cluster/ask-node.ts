@@ -1,5 +1,5 @@
 /** Connects to one node for a read-only query, and closes the connection afterwards. */
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { Clock } from '../../base/system.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { requireCluster } from '../cluster-file.ts';
@@ -29,7 +29,7 @@ export async function askNode<T>(
   const surroundings = openSurroundings(context, flags);
   const bundle = await openBundle(context, cluster);
   const { way } = await openAccess(context, { cluster, bundle, surroundings, at: flags.at });
-  const reach = new Reach(way);
+  const reach = new NodeSessions(way);
   try {
     const { session } = await openNode(reach, cluster, node, context.signal);
     return await task({ node, session, clock: surroundings.clock });

@@ -1,16 +1,16 @@
 /** Facts about the documents that make up a machine config: kinds, their fields, and since when Talos has them. */
-import { tablesOf, TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
+import { releaseWithTables, TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { fieldFacts } from '../../talos/documents/explain.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
 import type { Answer } from './answer.ts';
 
 export function documentKinds(talos: string): readonly string[] {
-  return [...documentTable(tablesOf(talos).minor).kinds.keys()].filter((kind) => kind !== 'v1alpha1');
+  return [...documentTable(releaseWithTables(talos).minor).kinds.keys()].filter((kind) => kind !== 'v1alpha1');
 }
 
 /** Lists each document kind with its fields. */
 export function documentList(talos: string): readonly (readonly [kind: string, fields: string])[] {
-  const { kinds, types } = documentTable(tablesOf(talos).minor);
+  const { kinds, types } = documentTable(releaseWithTables(talos).minor);
   return documentKinds(talos).map((kind) => {
     const fields = types.get(kinds.get(kind)?.root ?? '')?.fields ?? [];
     return [kind, fields.flatMap(({ key }) => (['apiVersion', 'kind', 'name'].includes(key) ? [] : [key])).join(', ')];
@@ -19,7 +19,7 @@ export function documentList(talos: string): readonly (readonly [kind: string, f
 
 /** Explains a term such as `UserVolumeConfig`, `UserVolumeConfig.provisioning.maxSize` or `machine.install`. */
 export function documentAnswers(term: string, talos: string): readonly Answer[] {
-  const minor = tablesOf(talos).minor;
+  const minor = releaseWithTables(talos).minor;
   const [head = '', ...rest] = term.split('.');
   const table = documentTable(minor);
   if (rest.length === 0 && head !== 'machine' && head !== 'cluster') {

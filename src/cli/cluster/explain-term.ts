@@ -57,7 +57,7 @@ export async function explainTerm(written: string, question: TermQuestion): Prom
         : [{ kind: meaning.kind.replace('-', ' '), title: term, lines: meaning.text, source: meaning.source }],
     ),
     ...documentAnswers(term, question.talos),
-    ...elsewhereAnswers(term),
+    ...nonTalosTermAnswers(term),
     ...(own.length > 0 ? own : partialAnswers(term)),
   ];
   if (answers.length > 0) return answers;
@@ -188,7 +188,7 @@ function exampleNode(talos: string): FeatureNode {
   };
 }
 
-function elsewhereAnswers(term: string): readonly Answer[] {
+function nonTalosTermAnswers(term: string): readonly Answer[] {
   const found = explainForeignTerm(term);
   return found === undefined ? [] : [{ kind: 'not of Talos', title: term, lines: [found.text], source: found.source }];
 }
@@ -197,7 +197,7 @@ async function explainId(
   id: string,
   { talos, cluster, factory, fetch, signal }: TermQuestion,
 ): Promise<readonly Answer[]> {
-  const own = cluster === undefined ? undefined : explainOwn(id, cluster);
+  const own = cluster === undefined ? undefined : explainClusterSchematic(id, cluster);
   if (own !== undefined) return [own];
   const familiar = familiarSchematic(id);
   const base = factory ?? PUBLIC_FACTORY;
@@ -217,7 +217,7 @@ async function explainId(
   ];
 }
 
-function explainOwn(id: string, cluster: Cluster): Answer | undefined {
+function explainClusterSchematic(id: string, cluster: Cluster): Answer | undefined {
   const images = cluster.nodes
     .map((node) => ({ node, image: imageOf(cluster, node) }))
     .filter(({ image }) => image.schematicId === id || image.schematicIdOlder === id);

@@ -6,7 +6,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 
 /** Registers schematics that the spec names only by id. They must have been submitted earlier, or the user would not have the id. */
-export function rememberNamed(cluster: Cluster, factories: SimFactories): void {
+export function registerPinnedSchematics(cluster: Cluster, factories: SimFactories): void {
   const planOf = createImagePlanner(cluster);
   for (const node of cluster.nodes) {
     const { schematic, schematicId, urls } = planOf(node);

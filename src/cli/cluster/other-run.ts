@@ -3,7 +3,10 @@ import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 
-export async function sayOtherRun(context: IchorContext, lifecycle: Pick<Lifecycle, 'otherRun'>): Promise<void> {
+export async function warnOfConcurrentRun(
+  context: IchorContext,
+  lifecycle: Pick<Lifecycle, 'otherRun'>,
+): Promise<void> {
   const run = await lifecycle.otherRun(context.signal);
   if (run !== undefined) say(context, `Another run is changing this cluster: ${run}.`);
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { wantedIp } from '../../spec/model.ts';
-import { nodesNamedIn, refuseOwnCommand } from './own-commands.ts';
+import { nodesNamedIn, refuseUnsafeTalosctlCommand } from './own-commands.ts';
 
 describe('a command of talosctl that Ichor has itself', () => {
   it.each([
@@ -10,13 +10,13 @@ describe('a command of talosctl that Ichor has itself', () => {
     [['--context=home', 'upgrade', '--image', 'x'], '`ichor apply`'],
     [['--endpoints', 'reboot', 'bootstrap'], '`ichor apply`'],
   ])('is refused in %j, with what to run instead', (args, instead) => {
-    expect(() => refuseOwnCommand('cp-1', args)).toThrowError(
+    expect(() => refuseUnsafeTalosctlCommand('cp-1', args)).toThrowError(
       expect.objectContaining({ code: 'refused', hint: expect.stringContaining(instead) }),
     );
   });
 
   it.each([[['version']], [['service', 'reboot']], [['-n', 'reset', 'version']], [[]]])('is not seen in %j', (args) => {
-    expect(() => refuseOwnCommand('cp-1', args)).not.toThrow();
+    expect(() => refuseUnsafeTalosctlCommand('cp-1', args)).not.toThrow();
   });
 });
 

@@ -25,7 +25,7 @@ const WITH_VALUE = new Set([
   '--siderov1-keys-dir',
 ]);
 
-export function refuseOwnCommand(node: string, args: readonly string[]): void {
+export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[]): void {
   const command = commandIn(args);
   if (command === undefined || !Object.hasOwn(OWN, command)) return;
   // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.

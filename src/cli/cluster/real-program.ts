@@ -16,7 +16,7 @@ export interface ProgramRequest {
 const VARIABLES = { talosctl: 'TALOSCONFIG', kubectl: 'KUBECONFIG' } as const;
 
 /** Options for issuing short-lived credentials. */
-export function briefLifetime({ random }: IchorContext): { now: Date; random: Random; ttlMs: number } {
+export function shortLivedCredentialOptions({ random }: IchorContext): { now: Date; random: Random; ttlMs: number } {
   return { now: wallClock.date(), random, ttlMs: CREDENTIALS_TTL_MS };
 }
 
@@ -36,14 +36,14 @@ export async function runRealProgram(context: IchorContext, { program, args, con
  * True if an external program can reach the machine at this address. Such programs do not read the world file, so simulated machines need real
  * addresses.
  */
-export function isAtItsAddress({ dialer, simulated }: Surroundings, host: string, port: number): boolean {
+export function isReachableByExternalProgram({ dialer, simulated }: Surroundings, host: string, port: number): boolean {
   if (simulated === undefined) return true;
   const meant = dialer.dial(host, port);
   return meant?.host === host && meant.port === port;
 }
 
 export function refuseSimulated(surroundings: Surroundings, program: string, host: string, port: number): void {
-  if (isAtItsAddress(surroundings, host, port)) return;
+  if (isReachableByExternalProgram(surroundings, host, port)) return;
   throw new IchorError('refused', `${program} does not know the simulated machines: it would ask real ones`, {
     hint: 'Start `ichor sim --real-addresses` in a network namespace that has the nodes’ addresses, and run this command there. `ichor logs`, `services` and `events` work with any simulation.',
   });

@@ -11,18 +11,18 @@ import {
   type RunResult,
 } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { print, printJson, printProse, say, stderrColours } from '../output.ts';
 import { renderDrill } from '../terminal/drill.ts';
-import { renderLineToCopy } from '../terminal/line-to-copy.ts';
+import { renderSuggestedCommand } from '../terminal/line-to-copy.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
 import { renderEnding } from '../terminal/run-ending.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openSurroundings } from '../world.ts';
-import { askerOf, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
+import { createYesNoPrompt, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
 import { createPlanPrinter, planText, sayFindings, type ShownPlan } from './show-plan.ts';
 
@@ -47,7 +47,7 @@ export async function runOperation(
   operation: Operation,
   manner: RunOperationOptions = {},
 ): Promise<void> {
-  const context = holdingWarnings(given, flags);
+  const context = withDeferredWarnings(given, flags);
   const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
   if (operation.node !== undefined && operation.takesUnlisted !== true) selectNodes(cluster, [operation.node]);
   const place: ClusterTarget = {
@@ -57,7 +57,7 @@ export async function runOperation(
     confirmed: flags.confirm,
     rebootMode: flags.rebootMode,
     prunes: flags.prune === true,
-    onFindings: (findings) => refuseBroken(context, cluster, findings),
+    onFindings: (findings) => exitOnErrors(context, cluster, findings),
   };
   const scene = { cluster, goal: operation.goal };
   if (flags.dryRun)
@@ -128,7 +128,7 @@ function dialogue(
   return {
     onPlan,
     approve,
-    ask: askerOf(context),
+    ask: createYesNoPrompt(context),
     askConsent: (consents) =>
       holding(async () => {
         if (consents.some(({ coveredBy }) => coveredBy === undefined)) return askConsent(context, consents);
@@ -170,7 +170,7 @@ function printDryRun(
       context,
       plan.steps.length === 0 ? 'Nothing to do.' : planText(context, context.process.stdout, flags, shown),
     );
-    const line = context.words && renderLineToCopy(context.words, plan);
+    const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }
   if (plan.steps.length > 0) throw new Exit(2);

@@ -4,7 +4,7 @@ import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
-import { findingsBeside, renderPlan } from '../terminal/plan.ts';
+import { findingsNotShownInPlan, renderPlan } from '../terminal/plan.ts';
 
 export type ShownPlan = Omit<PlanScreen, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
 
@@ -26,7 +26,7 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
 }
 
 export function sayFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
-  const findings = findingsBeside(plan);
+  const findings = findingsNotShownInPlan(plan);
   if (findings.length > 0) say(context, renderShortFindings(findings, stderrColours(context)));
 }
 

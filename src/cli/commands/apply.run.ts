@@ -2,14 +2,14 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 import { optional } from '../../base/record.ts';
 import { converge } from '../../lifecycle/apply/index.ts';
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
-import { holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
+import { withDeferredWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
 import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
-  const context = holdingWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags);
   if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(context, { ...flags, offline: false });
   const cluster = await requireClusterAndWarn(context, flags.file);
   const nodes = flags.node && new Set(selectNodes(cluster, flags.node).map(({ name }) => name));

@@ -3,7 +3,7 @@ import { findMissingKeyInBackup } from '../../app/backups/backup-keys.ts';
 import { listBackups, localFolder, openPlace, defaultBackupLocation } from '../../app/backups/backup-places.ts';
 import { pruneBackups } from '../../app/backups/prune-backups.ts';
 import { takeBackup } from '../../app/backups/take-backup.ts';
-import { requireWhole } from '../../backup/database-file.ts';
+import { requireIntactDatabase } from '../../backup/database-file.ts';
 import { missingKeyText } from '../../backup/missing-key.ts';
 import { backupsIn } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -12,7 +12,7 @@ import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, OutputFlags } from '../flags.ts';
 import { print, printJson, say } from '../output.ts';
-import { renderBackups, renderPruned, renderSummary, renderTaken, summaryOf } from '../terminal/backups.ts';
+import { renderBackups, renderPruned, renderSummary, renderSavedBackup, summaryOf } from '../terminal/backups.ts';
 import { openSurroundings } from '../world.ts';
 import type { CreateFlags, ListFlags, PruneFlags } from './backup.ts';
 
@@ -21,7 +21,7 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
   const surroundings = openSurroundings(this, flags);
   const taken = await takeBackup(this, { cluster, surroundings }, flags);
   if (flags.output === 'json') printJson(this, taken);
-  else print(this, renderTaken(taken));
+  else print(this, renderSavedBackup(taken));
   if (flags.plaintext)
     say(this, 'warning: this backup is not encrypted. Whoever reads it may get access to the cluster.');
   if (flags.to !== undefined || defaultBackupLocation(cluster, surroundings) !== localFolder(cluster, surroundings))
@@ -50,7 +50,7 @@ export async function runList(this: IchorContext, flags: ListFlags): Promise<voi
 
 export async function runVerify(this: IchorContext, flags: FileFlags & OutputFlags, location: string): Promise<void> {
   const cluster = await clusterIfThere(this, flags.file);
-  const database = await requireWhole(await openBackup(this, location, cluster));
+  const database = await requireIntactDatabase(await openBackup(this, location, cluster));
   const missingKey = await findMissingKeyInBackup(this, database, cluster);
   if (missingKey !== undefined)
     throw new IchorError('invalid-input', `${location} ${missingKeyText(missingKey)}`, {

@@ -24,7 +24,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
   const cluster = hasFile ? await requireCluster(this, flags.file) : undefined;
   const subnet = flags.subnet ?? cluster?.network.subnet;
   const ranges = searchRanges(subnet, cluster === undefined ? [] : knownAddresses(cluster));
-  if (subnet === undefined || ranges.length === 0) throw nowhereToLook(subnet);
+  if (subnet === undefined || ranges.length === 0) throw unscannableSubnetError(subnet);
   if (flags.write && cluster === undefined)
     throw new IchorError('invalid-input', 'there is no cluster file to write into', {
       hint: 'Name the cluster file with --file.',
@@ -53,7 +53,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
   print(this, machines.length === 0 ? `Nothing answers on port 50000 in ${subnet}.` : renderMachines(machines));
 }
 
-function nowhereToLook(subnet: string | undefined): IchorError {
+function unscannableSubnetError(subnet: string | undefined): IchorError {
   if (subnet === undefined)
     return new IchorError('invalid-input', 'there is no subnet to search', {
       hint: 'Give --subnet 192.168.1.0/24, or `network.subnet` in the cluster file.',

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
-import { tablesOf } from '../../catalog/versions.ts';
+import { releaseWithTables } from '../../catalog/versions.ts';
 import { layerText } from '../../render/annotate.ts';
 import { explainPath, type DocumentName, type PathExplanation } from '../../render/provenance.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
@@ -77,7 +77,7 @@ async function explainValue(
   });
   const { features } = sampleFeatures(context, cluster);
   const explained = explainPath(renderInput(cluster, node, { bundle, features }), path);
-  const facts = fieldFacts(explained.document.kind, explained.path, tablesOf(node.talos).minor);
+  const facts = fieldFacts(explained.document.kind, explained.path, releaseWithTables(node.talos).minor);
   const redactor = createRedactor(secretValuesOf(bundle));
   const trace = explained.trace.map(({ layer, value }) => ({
     layer,

@@ -16,7 +16,7 @@ import { requireClusterAndWarn } from '../cluster-file.ts';
 import { createTargetFetcher, type TargetWithFiles } from '../../app/netboot/boot-targets.ts';
 import { createImagePlanner, firstBootImageOf } from '../../images/node-image.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
-import { groupsBeside, writeServedFiles } from '../../app/netboot/served-files.ts';
+import { readOtherMatchboxGroups, writeServedFiles } from '../../app/netboot/served-files.ts';
 import type { IchorContext } from '../context.ts';
 import { openImageFetcher } from '../image-fetcher.ts';
 import { serverOrigin } from '../listen.ts';
@@ -96,7 +96,7 @@ async function warn(
   { files, folder, server, left }: Exported,
 ): Promise<void> {
   if (flags.for === 'matchbox')
-    for (const { old, exported, by } of sameMachines(files, await groupsBeside(folder, files)))
+    for (const { old, exported, by } of sameMachines(files, await readOtherMatchboxGroups(folder, files)))
       say(
         context,
         `warning: ${join(flags.to, old)} was there before and chooses the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,

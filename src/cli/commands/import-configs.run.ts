@@ -15,12 +15,16 @@ export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 export async function runImportConfigs(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
   const folder = readConfigsFolder(resolve(this.cwd, path), { named: path, home: clusterFileFolder(this, flags) });
   endImport(
-    await writeImport(this, flags, { ...folder, source: 'machine configs', notes: [...folder.notes, AS_WRITTEN] }),
+    await writeImport(this, flags, {
+      ...folder,
+      source: 'machine configs',
+      notes: [...folder.notes, VERSIONS_UNVERIFIED_NOTE],
+    }),
   );
 }
 
 /** A note for imports that do not query the nodes. */
-export const AS_WRITTEN: ImportNote = {
+export const VERSIONS_UNVERIFIED_NOTE: ImportNote = {
   kind: 'check',
   place: 'talos, image',
   what: 'as the configs name them',

@@ -75,7 +75,7 @@ export async function runImportLive(
     (text, patch) => addPatch(text, node, patch),
     before,
   );
-  await refuseWithoutEffect(this, { cluster, bundle, running }, { file, after, taken });
+  await refuseIneffectivePatches(this, { cluster, bundle, running }, { file, after, taken });
   if (!flags.dryRun) await replaceFile(resolve(this.cwd, file), after);
   if (flags.output === 'json') printJson(this, { node, file, settings: taken.map(nameOf) });
   else print(this, createTwoFilesPatch(file, file, before, after, 'now', `as on ${node}`));
@@ -136,7 +136,7 @@ interface Edit {
 }
 
 /** Verifies that the new patches reproduce the node's values, since Talos has special merge rules for some lists. */
-async function refuseWithoutEffect(
+async function refuseIneffectivePatches(
   context: IchorContext,
   compared: Compared,
   { file, after, taken }: Edit,

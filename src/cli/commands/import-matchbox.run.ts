@@ -14,7 +14,7 @@ import {
 } from '../../spec/import/matchbox.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { IchorContext } from '../context.ts';
-import { AS_WRITTEN, writeImport } from './import-configs.run.ts';
+import { VERSIONS_UNVERIFIED_NOTE, writeImport } from './import-configs.run.ts';
 import { endImport, reportDraft } from './import-output.ts';
 import type { ImportConfigsFlags } from './import.ts';
 
@@ -45,7 +45,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     ...others,
     ...bootArgumentNotes(served),
     ...servedConfigs(served.map(({ configPath = '' }) => configPath)),
-    AS_WRITTEN,
+    VERSIONS_UNVERIFIED_NOTE,
   ];
   endImport(
     await writeImport(this, flags, { configs, source: 'the data folder of matchbox', secrets: read.secrets, notes }),

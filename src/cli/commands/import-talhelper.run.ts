@@ -20,7 +20,7 @@ import { resolvedVariables } from '../../spec/import/secret-variables.ts';
 import { inDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { importTalhelper, installersOf, type TalhelperImport } from '../../spec/import/talhelper/import.ts';
 import { schematicOf } from '../../spec/import/talhelper/installer.ts';
-import { madeByTalhelper } from '../../spec/import/talhelper/made.ts';
+import { renderAsTalhelper } from '../../spec/import/talhelper/made.ts';
 import { readProject, type Project, type ProjectFile } from '../../spec/import/talhelper/project.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
@@ -180,7 +180,7 @@ function differencesOf(cluster: Cluster, { project, imported, bundle }: Compared
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(
       name,
-      inDocuments(madeByTalhelper(project, source, bundle), project.talos),
+      inDocuments(renderAsTalhelper(project, source, bundle), project.talos),
       inDocuments(rendered.get(name)?.documents ?? [], project.talos),
     ),
   );

@@ -1,8 +1,8 @@
-import { leavingTerraform, readTerraform, terraformConfigs } from '../../spec/import/terraform.ts';
+import { terraformHandoverSteps, readTerraform, terraformConfigs } from '../../spec/import/terraform.ts';
 import type { IchorContext } from '../context.ts';
 import { readInput } from '../input.ts';
 import { say } from '../output.ts';
-import { AS_WRITTEN, writeImport } from './import-configs.run.ts';
+import { VERSIONS_UNVERIFIED_NOTE, writeImport } from './import-configs.run.ts';
 import { endImport } from './import-output.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { ImportConfigsFlags } from './import.ts';
@@ -24,8 +24,8 @@ export async function runImportTerraform(this: IchorContext, flags: ImportConfig
     source: 'the state of Terraform',
     schematicTexts: state.schematics,
     // Only JSON output lists Terraform's resources as notes. The text report prints them as commands at the end.
-    notes: [...notes, ...(flags.output === 'json' ? owned : []), AS_WRITTEN],
+    notes: [...notes, ...(flags.output === 'json' ? owned : []), VERSIONS_UNVERIFIED_NOTE],
   });
-  say(this, ['', ...leavingTerraform(state)].join('\n'));
+  say(this, ['', ...terraformHandoverSteps(state)].join('\n'));
   endImport(report);
 }

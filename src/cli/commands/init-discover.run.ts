@@ -37,7 +37,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(surroundings, ip, context.signal);
   const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
   const proposed = proposeCluster(machines, flags);
-  const proposal = await (flags.yes ? takeAsProposed : reviewUntilSound)(context, proposed, { isInUse, check });
+  const proposal = await (flags.yes ? acceptProposal : reviewUntilValid)(context, proposed, { isInUse, check });
   const content = proposalText(proposal);
   if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 
@@ -95,7 +95,7 @@ interface Tests extends Pick<Interview, 'isInUse'> {
   readonly check: (proposal: ClusterProposal) => Promise<void>;
 }
 
-async function takeAsProposed(
+async function acceptProposal(
   context: IchorContext,
   proposal: ClusterProposal,
   { isInUse, check }: Tests,
@@ -118,7 +118,7 @@ async function takeAsProposed(
 }
 
 /** After an error the questions are asked again, with the answers so far as proposals. */
-async function reviewUntilSound(
+async function reviewUntilValid(
   context: IchorContext,
   proposed: ClusterProposal,
   tests: Tests,
@@ -138,7 +138,7 @@ async function reviewUntilSound(
       ]))
     )
       throw reason;
-    return reviewUntilSound(context, proposal, tests);
+    return reviewUntilValid(context, proposal, tests);
   }
 }
 

@@ -16,7 +16,7 @@ import {
   withPrecautions,
 } from '../../lifecycle/core/index.ts';
 import { workerTaints } from '../../observe/facts/node-keys.ts';
-import { redactedConfig, secretPlaces } from '../../observe/machine-config/redacted-config.ts';
+import { redactedConfig, redactedPaths } from '../../observe/machine-config/redacted-config.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { asIfRunning } from '../../observe/observer/as-if-running.ts';
@@ -28,13 +28,13 @@ import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
 import { printPlan } from './plan.run.ts';
 import type { PlanFlags } from './plan.ts';
 
-const NOT_LOOKED_AT = {
+const DRAIN_UNCHECKED_NOTICE = {
   severity: 'notice',
   rule: 'drain-unknown',
   message:
@@ -48,7 +48,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   );
   const selected = selectNodes(cluster, flags.node);
   // Validate the configs first, so that a reviewer cannot approve a plan that `ichor apply` would refuse.
-  refuseBroken(context, cluster, await verifyCluster(context, cluster));
+  exitOnErrors(context, cluster, await verifyCluster(context, cluster));
   const bundle = await sampleBundle(cluster.talos, context.random);
   const rendered = configsOf(context, cluster, bundle);
   const digest = offlineDigest();
@@ -78,8 +78,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const chosen = flags.node === undefined ? whole : planForNodes(whole, names, input);
   const part = withConsents(withPrecautions(chosen, input), input, given);
   const isDisruptive = part.steps.some((step) => isDisruption(step, observation));
-  const plan = isDisruptive ? { ...part, findings: [...part.findings, NOT_LOOKED_AT] } : part;
-  const places = selected.flatMap(({ name }) => secretPlaces(redactedConfig(rendered.get(name)?.config ?? '')));
+  const plan = isDisruptive ? { ...part, findings: [...part.findings, DRAIN_UNCHECKED_NOTICE] } : part;
+  const places = selected.flatMap(({ name }) => redactedPaths(redactedConfig(rendered.get(name)?.config ?? '')));
   const notCompared = [...new Set(places), ...addons.notCompared];
   printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
 }

@@ -10,8 +10,8 @@ import { powerOnStep } from '../../lifecycle/power/index.ts';
 import { isOff } from '../../lifecycle/vms/index.ts';
 import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { holdingWarnings, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { sayOtherRun } from '../cluster/other-run.ts';
+import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
+import { warnOfConcurrentRun } from '../cluster/other-run.ts';
 import { planText, sayFindings } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -24,7 +24,7 @@ import { openSurroundings } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
-  const context = holdingWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags);
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
     throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
@@ -36,7 +36,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   const surroundings = openSurroundings(context, flags);
   const isThrowaway = !hasBundle(context, cluster);
   if (isThrowaway && flags.out !== undefined) throw planWithoutSecrets(cluster);
-  if (isThrowaway) sayThrowaway(context, cluster);
+  if (isThrowaway) warnOfTemporarySecrets(context, cluster);
   const bundle = await (isThrowaway ? throwawayBundle(context, cluster.talos) : openBundle(context, cluster));
   const lifecycle = await openLifecycle(context, {
     cluster,
@@ -45,7 +45,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     surroundings,
     command: 'ichor plan',
     configs: 'checked',
-    onFindings: (findings) => refuseBroken(context, cluster, findings),
+    onFindings: (findings) => exitOnErrors(context, cluster, findings),
     at: flags.at,
     confirmed: flags.confirm,
     prunes: flags.prune,
@@ -54,14 +54,14 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     const { observation, plan } = await lifecycle.plan(flags.node === undefined ? {} : { nodes }, context.signal);
     if (flags.out !== undefined)
       await replaceFile(resolve(context.cwd, flags.out), `${JSON.stringify(plan, jsonValue, 2)}\n`);
-    await sayOtherRun(context, lifecycle);
+    await warnOfConcurrentRun(context, lifecycle);
     printPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
   } finally {
     await lifecycle.close();
   }
 }
 
-export interface MadePlan {
+export interface PlanReport {
   readonly cluster: Cluster;
   readonly selected: readonly NodeSpec[];
   readonly observation: Observation;
@@ -72,7 +72,7 @@ export interface MadePlan {
 }
 
 /** Prints the plan, and exits with the matching code. */
-export function printPlan(context: IchorContext, flags: PlanFlags, made: MadePlan): void {
+export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanReport): void {
   const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared } = made;
   if (output === 'text') sayFindings(context, made);
@@ -88,7 +88,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: MadePla
     const parts = [
       planText(context, context.process.stdout, flags, { ...made, isPartial: selected.length < cluster.nodes.length }),
       renderDisks(selected, { observation, plan, isBrief: !verbose }, colours) ?? [],
-      renderFirstBoot(selected, awaitedIn(plan), colours) ?? [],
+      renderFirstBoot(selected, nodesAwaitingManualBoot(plan), colours) ?? [],
       ...left,
     ].flat();
     printProse(context, parts.join('\n\n'));
@@ -120,7 +120,7 @@ function planWithoutSecrets(cluster: Cluster): IchorError {
   );
 }
 
-function sayThrowaway(context: IchorContext, cluster: Cluster): void {
+function warnOfTemporarySecrets(context: IchorContext, cluster: Cluster): void {
   say(
     context,
     `${cluster.secrets} does not exist yet; this plan uses temporary secrets. Machines that already run a config count as another cluster's.`,
@@ -128,7 +128,7 @@ function sayThrowaway(context: IchorContext, cluster: Cluster): void {
 }
 
 /** Machines that a person must boot. Ichor starts the VMs that it creates. */
-function awaitedIn({ steps }: Plan): ReadonlySet<string> {
+function nodesAwaitingManualBoot({ steps }: Plan): ReadonlySet<string> {
   return new Set(
     steps.flatMap(({ kind, node, waitsFor }) => (kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [])),
   );

@@ -21,8 +21,8 @@ import { awaitBoot } from '../../sim/settle.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { canPowerOnUnattended } from '../../spec/power.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { holdingWarnings, namedFile, refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
-import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
+import { withDeferredWarnings, namedFile, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
+import { imageContents, registerPinnedSchematics } from '../cluster/image-contents.ts';
 import { createPlanPrinter } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -33,14 +33,14 @@ import { simulatedSurroundings } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
-  const context = holdingWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags);
   const cluster = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
   const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
   const worldFile = join(folder, 'world.json');
   sayWhatIsSimulated(context, cluster, flags);
   const contents = imageContents(cluster);
   const factories = createSimFactories(wallClock);
-  rememberNamed(cluster, factories);
+  registerPinnedSchematics(cluster, factories);
   const simulator = await runSimulator({
     ...simulatedInfrastructure(cluster, {
       seed: flags.seed,
@@ -114,7 +114,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     surroundings,
     command: 'ichor rehearse',
     configs: 'checked',
-    onFindings: (findings) => refuseBroken(context, cluster, findings),
+    onFindings: (findings) => exitOnErrors(context, cluster, findings),
     sink: view.sink,
   });
   try {
@@ -220,12 +220,12 @@ function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: Rehe
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
     context,
-    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${madeText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are made for this run and thrown away.\n`,
+    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are made for this run and thrown away.\n`,
   );
 }
 
 /** Describes how many VMs will be created. */
-function madeText({ nodes }: Cluster): string {
+function createdVmsText({ nodes }: Cluster): string {
   const made = nodes.filter(({ proxmox }) => proxmox?.api !== undefined).length;
   if (made === 0) return '';
   return `; ${made === nodes.length ? 'all' : made} of them are virtual, and made on a simulated Proxmox VE first`;
@@ -254,7 +254,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
     'image downloads',
     'real disks and drivers (a disk is made up to hold its volumes, unless its selector has a size)',
   ];
-  if (madeText(cluster) !== '') left.push('storages, bridges, rights and locks of your Proxmox VE');
+  if (createdVmsText(cluster) !== '') left.push('storages, bridges, rights and locks of your Proxmox VE');
   if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
   if (asConfigured(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
   if (cluster.features.length > 0)

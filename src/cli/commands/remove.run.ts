@@ -6,7 +6,7 @@ import { remove } from '../../lifecycle/teardown/index.ts';
 import { removeNode } from '../../spec/edit-remove-node.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { errorsIn, holdingWarnings, requireClusterAndWarn } from '../cluster-file.ts';
+import { errorsIn, withDeferredWarnings, requireClusterAndWarn } from '../cluster-file.ts';
 import { runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
 import { say, stderrColours } from '../output.ts';
@@ -14,7 +14,7 @@ import { renderShortFindings } from '../terminal/findings.ts';
 import type { RemoveFlags } from './remove.ts';
 
 export async function runRemove(this: IchorContext, flags: RemoveFlags, node: string): Promise<void> {
-  const context = holdingWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags);
   const cluster = await requireClusterAndWarn(context, flags.file);
   await runOperation(context, flags, remove({ node, keepsDisk: flags.keepDisk, deletesVm: flags.deleteVm }), {
     cluster,

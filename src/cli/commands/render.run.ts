@@ -9,7 +9,7 @@ import type { IchorContext } from '../context.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { pathText } from '../../talos/documents/finding.ts';
-import { refuseBroken, requireClusterAndWarn } from '../cluster-file.ts';
+import { exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import { openFeatures } from '../../app/project/features.ts';
 import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
@@ -19,11 +19,11 @@ import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { secretsInPatches } from '../../spec/lint/secrets.ts';
 
-const OTHER_WAY = '`ichor export` writes the configs all the same';
+const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs all the same';
 
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
   if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to FOLDER');
-  const cluster = await requireClusterAndWarn(this, flags.file, OTHER_WAY);
+  const cluster = await requireClusterAndWarn(this, flags.file, EXPORT_ANYWAY_HINT);
   const bundle = await openBundle(this, cluster);
   // Do not fetch short-lived secrets for redacted output: it never reaches a node, and each fetch may create a new key.
   const fetchesEphemeral = flags.to !== undefined || flags.showSecrets;
@@ -71,5 +71,5 @@ async function* configsOf(
   }
   // Imported late, because validation is a large module. If validation fails, the caller discards all configs.
   const { verifySome } = await import('../../app/project/verify.ts');
-  refuseBroken(context, cluster, verifySome(cluster, looked, opened), OTHER_WAY);
+  exitOnErrors(context, cluster, verifySome(cluster, looked, opened), EXPORT_ANYWAY_HINT);
 }

@@ -6,7 +6,7 @@ import { unpackProject } from '../../app/backups/backup-project.ts';
 import { rehearseRestore } from '../../app/backups/rehearse-restore.ts';
 import { hasBundle } from '../../app/credentials/secrets.ts';
 import type { Archive } from '../../backup/archive.ts';
-import { requireWhole, type StoredDatabase } from '../../backup/database-file.ts';
+import { requireIntactDatabase, type StoredDatabase } from '../../backup/database-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { restore } from '../../lifecycle/restore/index.ts';
 import { createPrivateFile } from '../../secrets/private-file.ts';
@@ -22,7 +22,7 @@ import type { RestoreFlags } from './backup.ts';
 export async function runRestore(this: IchorContext, flags: RestoreFlags, location: string): Promise<void> {
   const present = await clusterIfThere(this, flags.file);
   const snapshot = await openBackup(this, location, present, flags.rehearse);
-  const look = await requireWhole(snapshot);
+  const look = await requireIntactDatabase(snapshot);
   if (flags.rehearse) {
     const rehearsal = await rehearseRestore(this, { file: snapshot, look }, present);
     const backup = summaryOf(location, look);

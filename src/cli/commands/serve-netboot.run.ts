@@ -11,8 +11,8 @@ import { openImageFetcher } from '../image-fetcher.ts';
 import { listenAddress } from '../listen.ts';
 import { printJsonLine, say } from '../output.ts';
 import { renderConfigServerEvent } from '../terminal/config-server.ts';
-import { introduceNetboot, renderNetbootEvent } from '../terminal/netboot.ts';
-import { requireOwnNetwork } from '../world.ts';
+import { renderNetbootSummary, renderNetbootEvent } from '../terminal/netboot.ts';
+import { requireNetworkNamespace } from '../world.ts';
 import { openServerHost } from './serve-host.ts';
 import { HTTP_PORT, printRecipe } from './serve-netboot-recipe.run.ts';
 import { bootOrders, listenToTerminal } from './serve-orders.ts';
@@ -23,7 +23,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
   if (flags.recipe !== undefined) return printRecipe(this, flags, flags.recipe);
   const { host, source } = openServerHost(this, flags);
   if (host.surroundings.simulated !== undefined)
-    requireOwnNetwork(
+    requireNetworkNamespace(
       'ICHOR_WORLD is set. Unset it to boot real machines, or run the server in the network namespace of `ichor sim --netboot`.',
     );
   const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
@@ -47,7 +47,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
   });
   try {
     if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.introduction });
-    for (const line of introduceNetboot(netboot.introduction)) say(this, line);
+    for (const line of renderNetbootSummary(netboot.introduction)) say(this, line);
     listenToTerminal(this, bootOrders(netboot, source, flags.for));
     if (!this.signal.aborted) await once(this.signal, 'abort');
   } finally {

@@ -31,7 +31,7 @@ export async function runServices(
     });
   if (flags.output === 'json') return printJson(this, { node, services, problems });
   printProse(this, renderServices(services));
-  if (service !== undefined) printProse(this, `\n${renderPast(first)}`);
+  if (service !== undefined) printProse(this, `\n${renderServiceHistory(first)}`);
   for (const { message, hint } of problems) printProse(this, `\n${node}: ${message}\n  hint: ${hint}`);
 }
 
@@ -43,7 +43,7 @@ function renderServices(services: readonly ServiceInfo[]): string {
   return renderTable(['SERVICE', 'STATE', 'HEALTH', 'SINCE', 'LAST WORD'], rows);
 }
 
-function renderPast({ events }: ServiceInfo): string {
+function renderServiceHistory({ events }: ServiceInfo): string {
   return renderTable(
     ['TIME', 'STATE', 'MESSAGE'],
     events.map(({ atMs, state, message }) => [renderTime(atMs), state, message]),

@@ -25,12 +25,12 @@ import { namedFile, requireClusterAndWarn } from '../cluster-file.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
-import { imageContents, rememberNamed } from '../cluster/image-contents.ts';
+import { imageContents, registerPinnedSchematics } from '../cluster/image-contents.ts';
 import { bootImage } from '../../app/runs/proxmox.ts';
 import { imageOf } from '../../images/node-image.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { print, printJson, say } from '../output.ts';
-import { requireOwnNetwork, simulatedState } from '../world.ts';
+import { requireNetworkNamespace, simulatedState } from '../world.ts';
 import { renderTable } from '../terminal/table.ts';
 import type { SimFlags } from './sim.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -49,7 +49,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
       ? undefined
       : await readLatencies(resolve(this.cwd, flags.latencies), flags.latencies);
   const factories = createSimFactories(wallClock);
-  rememberNamed(cluster, factories);
+  registerPinnedSchematics(cluster, factories);
   const commandLine = flags.kernelArgs?.split(/\s+/).filter((argument) => argument !== '');
   const { machines: made, proxmox } = simulatedInfrastructure(cluster, {
     seed: flags.seed,
@@ -109,7 +109,7 @@ function explain(context: IchorContext, { output }: SimFlags): void {
 }
 
 function simulatedNetwork(cluster: Cluster): string {
-  requireOwnNetwork(
+  requireNetworkNamespace(
     'Run `ichor sim --netboot` and `ichor serve netboot` in one network namespace: `ip netns exec NAME ichor …`.',
   );
   return chooseInterface(cluster, undefined).address;
@@ -149,7 +149,7 @@ async function contentOf(
 ): Promise<ImageContent | undefined> {
   const { cluster } = await loadFile(context, file);
   if (cluster === undefined) return undefined;
-  rememberNamed(cluster, factories);
+  registerPinnedSchematics(cluster, factories);
   return imageContents(cluster).get(reference);
 }
 

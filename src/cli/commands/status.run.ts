@@ -58,7 +58,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   }
 }
 
-const ONLY_THE_DOCTOR = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
+const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
 
 interface Shown {
   readonly cluster: Cluster;
@@ -97,7 +97,7 @@ async function show(
     const colours = stdoutColours(context);
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
     printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
-    if (isHealthy({ conditions, causes })) printProse(context, colours.dim(ONLY_THE_DOCTOR));
+    if (isHealthy({ conditions, causes })) printProse(context, colours.dim(DOCTOR_HINT));
     const addons = renderAddons(observation);
     if (addons !== undefined) printProse(context, `\n${addons}`);
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);

@@ -7,7 +7,7 @@ import { socketKey } from '../../base/world.ts';
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { refuseDuringTry } from '../../lifecycle/core/index.ts';
 import { FIRST_ANSWER_MS } from '../../observe/discovery/connect.ts';
-import { Reach } from '../../observe/discovery/node-sessions.ts';
+import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { createKubeconfig, renderKubeconfig } from '../../secrets/kubeconfig.ts';
 import { createTalosContext, renderTalosconfig } from '../../secrets/talosconfig.ts';
@@ -16,8 +16,13 @@ import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { requireCluster } from '../cluster-file.ts';
-import { nodesNamedIn, refuseOwnCommand } from '../cluster/own-commands.ts';
-import { briefLifetime, isAtItsAddress, refuseSimulated, runRealProgram } from '../cluster/real-program.ts';
+import { nodesNamedIn, refuseUnsafeTalosctlCommand } from '../cluster/own-commands.ts';
+import {
+  shortLivedCredentialOptions,
+  isReachableByExternalProgram,
+  refuseSimulated,
+  runRealProgram,
+} from '../cluster/real-program.ts';
 import type { IchorContext } from '../context.ts';
 import { openSurroundings, type Surroundings } from '../world.ts';
 import type { ProgramFlags } from './talosctl.ts';
@@ -26,17 +31,21 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const [node = '', ...args] = words;
   const cluster = await requireCluster(this, flags.file);
   const [spec] = selectNodes(cluster, [node]);
-  refuseOwnCommand(node, args);
+  refuseUnsafeTalosctlCommand(node, args);
   const surroundings = openSurroundings(this, flags);
   const bundle = await openBundle(this, cluster);
   const known = flags.at?.find((at) => findNode(cluster, at.node) === spec)?.host ?? (spec && wantedIp(spec));
   const address = known ?? (await findAddress(this, { cluster, bundle, surroundings }, node));
-  await refuseWhileTrying(this, { bundle, surroundings, node, address });
-  for (const other of nodesNamedIn(args, cluster)) await refuseWhileTrying(this, { bundle, surroundings, ...other });
+  await refuseIfInTryMode(this, { bundle, surroundings, node, address });
+  for (const other of nodesNamedIn(args, cluster)) await refuseIfInTryMode(this, { bundle, surroundings, ...other });
   // Reach a control plane directly, and a worker through the control planes, which forward calls.
   const endpoints = spec?.role === 'controlplane' ? [address] : controlPlaneIps(cluster);
   for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
-  const context = await createTalosContext(bundle, { ...briefLifetime(this), endpoints, nodes: [address] });
+  const context = await createTalosContext(bundle, {
+    ...shortLivedCredentialOptions(this),
+    endpoints,
+    nodes: [address],
+  });
   await runRealProgram(this, {
     program: 'talosctl',
     args,
@@ -51,7 +60,7 @@ export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...arg
   const endpoint = await findServer(this, cluster, surroundings);
   refuseSimulated(surroundings, 'kubectl', endpoint.host, endpoint.port);
   const entry = await createKubeconfig(bundle, {
-    ...briefLifetime(this),
+    ...shortLivedCredentialOptions(this),
     clusterName: cluster.name,
     endpoint: endpoint.url,
   });
@@ -69,7 +78,7 @@ interface NodeTarget {
  * Refuses while the node runs a config in try mode, since a patch or dry run would make that config permanent. An unreachable node is ignored:
  * talosctl cannot reach it either.
  */
-async function refuseWhileTrying(
+async function refuseIfInTryMode(
   context: IchorContext,
   { bundle, surroundings: { clock, dialer }, node, address }: NodeTarget,
 ): Promise<void> {
@@ -92,7 +101,7 @@ async function findAddress(
   node: string,
 ): Promise<string> {
   const { way } = await openAccess(context, parts);
-  const reach = new Reach(way);
+  const reach = new NodeSessions(way);
   try {
     return (await openNode(reach, parts.cluster, node, context.signal)).reached.address;
   } finally {
@@ -107,7 +116,7 @@ async function findServer(
   surroundings: Surroundings,
 ): Promise<Cluster['endpoint']> {
   const probe = createTcpProbe(surroundings.dialer, surroundings.clock);
-  const isThere = isAtItsAddress(surroundings, endpoint.host, endpoint.port);
+  const isThere = isReachableByExternalProgram(surroundings, endpoint.host, endpoint.port);
   if (isThere && (await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
   const hosts = controlPlaneIps({ ...cluster, endpoint });
   const states = await Promise.all(hosts.map((host) => probe.look(host, KUBERNETES_API_PORT, signal)));

@@ -17,7 +17,7 @@ export async function openWatch(
   paths: readonly string[],
   options: Omit<WatchOptions, 'source'>,
 ): Promise<Watch> {
-  refuseIdleFlags(flags);
+  refuseIneffectiveFlags(flags);
   const confinement = {
     allowsExec: flags.allowExec,
     paths: (flags.allowPath ?? []).map((path) => resolve(host.cwd, path)),
@@ -45,7 +45,15 @@ export async function openWatch(
   }
 }
 
-function refuseIdleFlags({ apply, git, order, branch, fromCommit, allowExec, allowPath }: UnattendedFlags): void {
+function refuseIneffectiveFlags({
+  apply,
+  git,
+  order,
+  branch,
+  fromCommit,
+  allowExec,
+  allowPath,
+}: UnattendedFlags): void {
   const ofGit = Object.entries({
     branch,
     'from-commit': fromCommit,

@@ -34,7 +34,7 @@ export function summaryOf(location: string, look: WholeDatabase) {
 
 type Summary = ReturnType<typeof summaryOf>;
 
-export function renderTaken({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
+export function renderSavedBackup({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
   const encrypted = `for ${recipients.join(', ')}`;
   return withFacts(`Saved ${location} (${decimalSize(sizeBytes)})`, {
     versions: versionsText(manifest),

@@ -1,5 +1,5 @@
 /** Draws a usage bar for each disk of a node with volumes, showing Talos, EPHEMERAL and the volumes. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { renderDiskBar } from '../../images/disks/bar.ts';
 import type { DiskBudget } from '../../images/disks/budget.ts';
 import { observedBudgets } from '../../images/disks/node-budget.ts';
@@ -52,7 +52,7 @@ function sumText(budget: DiskBudget): string {
     (total, { neededBytes, sizeBytes }) => total + largest(neededBytes, sizeBytes),
     budget.overheadBytes,
   );
-  return `${bothUnits(sum)} of ${bothUnits(budget.diskSizeBytes)}`;
+  return `${decimalAndBinarySize(sum)} of ${decimalAndBinarySize(budget.diskSizeBytes)}`;
 }
 
 function largest(left: bigint, right: bigint): bigint {

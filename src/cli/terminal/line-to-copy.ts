@@ -2,14 +2,15 @@
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { consentTokens, type Plan } from '../../lifecycle/core/index.ts';
-import { findingsBeside } from './plan.ts';
+import { findingsNotShownInPlan } from './plan.ts';
 
 /**
  * `words` holds the dry run's arguments. The command is the last line of the result. Returns undefined if the plan is empty or would be
  * refused even with consents.
  */
-export function renderLineToCopy(words: readonly string[], plan: Plan): string | undefined {
-  if (plan.steps.length === 0 || findingsBeside(plan).some(({ rule }) => rule === 'would-be-refused')) return undefined;
+export function renderSuggestedCommand(words: readonly string[], plan: Plan): string | undefined {
+  if (plan.steps.length === 0 || findingsNotShownInPlan(plan).some(({ rule }) => rule === 'would-be-refused'))
+    return undefined;
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const line = [

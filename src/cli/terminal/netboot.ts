@@ -85,7 +85,7 @@ function shortName(file: string): string {
 }
 
 /** The startup summary: the server's addresses, the machines it serves, and any problems. */
-export function introduceNetboot(introduction: NetbootSummary): readonly string[] {
+export function renderNetbootSummary(introduction: NetbootSummary): readonly string[] {
   const { address, http, nodes, left, unknown, binaries } = introduction;
   const others =
     unknown === 'hold'
@@ -101,12 +101,12 @@ export function introduceNetboot(introduction: NetbootSummary): readonly string[
         `${describeRemote(one)}, another network: machines there come here only by a DHCP relay, or if their router names ${address} as next-server.`,
     ),
     ...FIRMWARE.filter(({ file }) => !binaries.includes(file)).map(
-      ({ name, file }) => `${FIRMWARE_NAMES[name] ?? name} cannot boot here: there is no ${file}. ${IPXE_CURE}`,
+      ({ name, file }) => `${FIRMWARE_NAMES[name] ?? name} cannot boot here: there is no ${file}. ${IPXE_INSTALL_HINT}`,
     ),
   ];
 }
 
-const IPXE_CURE =
+const IPXE_INSTALL_HINT =
   'Install the Debian package ipxe (for ARM64 since Debian 13), or download iPXE from https://ipxe.org and pass its folder with --ipxe.';
 const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
   bios: 'BIOS without iPXE',

@@ -1,5 +1,5 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
-import { goalOf, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
+import { planHeadline, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
 import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import type { PlanViewInput } from '../../app/views/plan-scene.ts';
 import type { Colours } from '../output.ts';
@@ -12,7 +12,7 @@ export interface PlanScreen extends PlanViewInput {
 }
 
 export function renderHeadline(scene: PlanScreen): string {
-  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? goalOf(scene)}`);
+  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? planHeadline(scene)}`);
 }
 
 export function renderOutcomes(scene: PlanScreen): readonly string[] {

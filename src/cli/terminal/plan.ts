@@ -36,7 +36,7 @@ export function renderWarningCount(count = 0): readonly string[] {
 }
 
 /** The findings that `renderPlan` does not already show. */
-export function findingsBeside({ steps, findings, consents = [] }: Plan): readonly Finding[] {
+export function findingsNotShownInPlan({ steps, findings, consents = [] }: Plan): readonly Finding[] {
   const isLoss = ({ rule, message }: Finding): boolean =>
     rule === 'would-be-refused' && consents.some(({ loss }) => message.endsWith(`refused: ${loss}`));
   return steps.length === 0 ? findings : findings.filter((finding) => !isRisk(finding) && !isLoss(finding));

@@ -1,6 +1,6 @@
 /** Formats a run as log lines: one per change, plus a heartbeat every minute. `--verbose` logs every event. */
 import { CLUSTER_ROW, withoutPrefix, type Progress } from '../../app/views/progress.ts';
-import { describeEvent, isChange } from '../../app/views/run-events.ts';
+import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { mergeSimilarRows, boardRows } from '../../app/views/run-rows.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { nodeNames } from '../../base/node-names.ts';
@@ -12,7 +12,7 @@ const MAX_WAITS = 3;
 
 /** Returns undefined if the event is not logged. `progress` must already include the event. */
 export function renderEventLine(event: RunEvent, progress: Progress, isVerbose = false): string | undefined {
-  const text = isVerbose || isChange(event, progress) ? describeEvent(event, progress, isVerbose) : undefined;
+  const text = isVerbose || isWorthShowing(event, progress) ? describeEvent(event, progress, isVerbose) : undefined;
   if (text === undefined) return undefined;
   const isNamed = event.node !== undefined && text.startsWith(`${event.node} `);
   const who = event.step === undefined || isNamed ? '' : `${event.node ?? CLUSTER_ROW}: `;

@@ -14,7 +14,9 @@ export function renderRunbook(cluster: Cluster, node: NodeSpec): string {
   return [
     `# ${text(node.name)} in the cluster ${text(cluster.name)}`,
     table([...machineRows(node), ...accessRows(node)]),
-    ...(node.proxmox !== undefined || isContainer(node) ? [] : [...firmwarePart(node), ...mediaPart(cluster, node)]),
+    ...(node.proxmox !== undefined || isContainer(node)
+      ? []
+      : [...firmwareSection(node), ...bootMediaSection(cluster, node)]),
     '## When it does not answer',
     'Stop at the first step that brings it back.',
     [...steps, joinStep(cluster, node)]
@@ -65,7 +67,7 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
   ];
 }
 
-function firmwarePart({ boot, image, notes }: NodeSpec): readonly string[] {
+function firmwareSection({ boot, image, notes }: NodeSpec): readonly string[] {
   const hasOwnOrder = notes?.firmware?.some((note) => /boot order|\bfirst\b/i.test(note)) === true;
   const order = firmwareOrder(boot).join(', then ');
   const settings = [
@@ -77,7 +79,7 @@ function firmwarePart({ boot, image, notes }: NodeSpec): readonly string[] {
   return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];
 }
 
-function mediaPart(cluster: Cluster, node: NodeSpec): readonly string[] {
+function bootMediaSection(cluster: Cluster, node: NodeSpec): readonly string[] {
   const { boot, image, notes, talos } = node;
   const before = isHaltRemoved(image.kernelArgs)
     ? "Before the disk it runs its own Talos with the disk's config, which undoes upgrades."

@@ -1,6 +1,6 @@
 /** Formats `ichor status`: a headline, a node table and one line per problem. */
 import { healthOf, nodeRows, type HealthViewInput, type Tone } from '../../app/views/health.ts';
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderCauseLines, renderCondition, renderConditions } from './conditions.ts';
@@ -107,7 +107,7 @@ function renderVolumes(nodes: readonly NodeObservation[], colours: Colours): str
       node.node,
       volume.id,
       volume.phase === 'ready' ? colours.green(volume.phase) : colours.red(phaseText(volume)),
-      volume.sizeBytes === undefined ? '-' : bothUnits(BigInt(volume.sizeBytes)),
+      volume.sizeBytes === undefined ? '-' : decimalAndBinarySize(BigInt(volume.sizeBytes)),
       volume.location ?? '-',
       volume.mountedAt ?? volume.error ?? '-',
     ]);

@@ -2,7 +2,7 @@
  * No node is out of disk, or was within the last hour. Otherwise reports the fix and the chain of events: the image pull, the kubelet's
  * evictions, and Longhorn dropping the node's disks.
  */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { plural } from '../../base/plural.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
 import { isTrue, type KubernetesEvent, type KubernetesNode, type LonghornNode } from '../../kubernetes/port.ts';
@@ -46,7 +46,7 @@ export const diskPressure: HealthCheck = {
       const worst = cases.toSorted(
         (left, right) => Number(hasDiskPressure(right.node)) - Number(hasDiskPressure(left.node)),
       );
-      const evidence = worst.flatMap(chainOf);
+      const evidence = worst.flatMap(describeEventChain);
       const [first = ''] = worst.map(messageOf);
       const message = withMore(first, worst.length);
       return worst.some(({ node }) => hasDiskPressure(node)) ? failed(message, evidence) : waiting(message, evidence);
@@ -110,14 +110,14 @@ function remedyOf({ pull, ephemeralBytes }: FullNode): string {
     const room =
       ephemeralBytes === undefined
         ? ''
-        : `; EPHEMERAL has ${bothUnits(ephemeralBytes)}, enough for an image of ${bothUnits(imageRoom(ephemeralBytes).largestImageBytes)}`;
+        : `; EPHEMERAL has ${decimalAndBinarySize(ephemeralBytes)}, enough for an image of ${decimalAndBinarySize(imageRoom(ephemeralBytes).largestImageBytes)}`;
     return `an image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
   }
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var`;
 }
 
-function chainOf({ node, evictions, pull, longhorn }: FullNode): readonly string[] {
+function describeEventChain({ node, evictions, pull, longhorn }: FullNode): readonly string[] {
   const pressure = node.conditions.find(({ type, status }) => type === 'DiskPressure' && status === 'True');
   const lines = [
     ...(pull === undefined ? [] : [`${pull.message}, ${timesOf(pull)}`]),

@@ -18,7 +18,7 @@ import {
   type Verdict,
 } from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
-import { ALL_ANSWER, undecided, unreachableNames } from '../part-verdict.ts';
+import { TALOS_API_CONDITION_TITLE, undecided, unreachableNames } from '../part-verdict.ts';
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',
@@ -31,7 +31,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   const planes = controlPlaneNodes(input);
   const nodes = planes.filter(({ kind }) => kind === 'open');
   // Members cannot be listed without quorum.
-  if (nodes.length <= planes.length / 2) return notAsked(ALL_ANSWER);
+  if (nodes.length <= planes.length / 2) return notAsked(TALOS_API_CONDITION_TITLE);
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
   for (const answer of answers) {

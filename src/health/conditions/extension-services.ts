@@ -7,7 +7,7 @@ import { servicesOfExtension } from '../../catalog/probes/derived.ts';
 import type { ServiceInfo } from '../../talos-api/port.ts';
 import type { HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { partVerdict } from '../part-verdict.ts';
+import { combineNodeAnswers } from '../part-verdict.ts';
 import type { NodeReaders } from '../probes/looked-at.ts';
 
 export function extensionServices(nodes: NodeReaders): HealthCheck {
@@ -28,7 +28,7 @@ export function extensionServices(nodes: NodeReaders): HealthCheck {
           .map((service) => problemOf(service, owners.get(service.id)));
         return problems.length === 0 ? undefined : problems.join('; ');
       });
-      return partVerdict(answers);
+      return combineNodeAnswers(answers);
     },
   };
 }

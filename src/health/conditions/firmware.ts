@@ -6,7 +6,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { findMissingFirmware, type MissingFirmware } from '../../catalog/firmware.ts';
 import { skipped, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { partVerdict, withMore } from '../part-verdict.ts';
+import { combineNodeAnswers, withMore } from '../part-verdict.ts';
 import type { NodeReaders } from '../probes/looked-at.ts';
 
 export function firmware(nodes: NodeReaders): HealthCheck {
@@ -23,7 +23,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
       const missing = answers.flatMap((answer) =>
         answer.kind === 'asked' ? answer.value.map((found) => `${answer.node.spec.name}: ${textOf(found)}`) : [],
       );
-      const verdict = partVerdict(
+      const verdict = combineNodeAnswers(
         answers.map((answer) => (answer.kind === 'asked' ? { ...answer, value: undefined } : answer)),
       );
       const [first] = missing;

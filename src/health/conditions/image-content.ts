@@ -6,7 +6,7 @@ import { diffExtensions, isFactoryImage, type WantedImage } from '../../images/d
 import type { BootedImage } from '../../talos-api/resources/extensions.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { partVerdict } from '../part-verdict.ts';
+import { combineNodeAnswers } from '../part-verdict.ts';
 import type { NodeReaders } from '../probes/looked-at.ts';
 
 export function imageContent(nodes: NodeReaders): HealthCheck {
@@ -26,7 +26,7 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
       const seen = booted.flatMap((answer) =>
         answer.kind === 'asked' ? [`${answer.node.spec.name}: ${contentText(answer.value)}`] : [],
       );
-      return partVerdict(problems, seen);
+      return combineNodeAnswers(problems, seen);
     },
   };
 }

@@ -34,13 +34,13 @@ export const ingress: HealthCheck = {
     }),
 };
 
-interface Seen {
+interface AddressReport {
   readonly line: string;
   readonly isLate: boolean;
 }
 
-function serviceState(service: LiveObject): Seen {
-  const name = `Service ${placeOf(service)}`;
+function serviceState(service: LiveObject): AddressReport {
+  const name = `Service ${namespacedName(service)}`;
   const addresses = objectsIn(map(map(service, 'status'), 'loadBalancer')['ingress']).flatMap(
     (entry) => text(entry, 'ip') ?? text(entry, 'hostname') ?? [],
   );
@@ -55,14 +55,14 @@ function serviceState(service: LiveObject): Seen {
   return { line: `${name} has ${addresses.join(', ')}`, isLate: false };
 }
 
-function gatewayState(gateway: LiveObject): Seen {
+function gatewayState(gateway: LiveObject): AddressReport {
   const conditions = objectsIn(map(gateway, 'status')['conditions']);
   const isProgrammed = conditions.some(({ type, status }) => type === 'Programmed' && status === 'True');
   const state = stateOf(gateway);
   const why = state.kind === 'current' ? 'not programmed yet' : state.why;
-  return { line: `Gateway ${placeOf(gateway)}: ${isProgrammed ? 'programmed' : why}`, isLate: !isProgrammed };
+  return { line: `Gateway ${namespacedName(gateway)}: ${isProgrammed ? 'programmed' : why}`, isLate: !isProgrammed };
 }
 
-function placeOf({ metadata: { namespace, name } }: LiveObject): string {
+function namespacedName({ metadata: { namespace, name } }: LiveObject): string {
   return `${namespace ?? 'default'}/${name}`;
 }

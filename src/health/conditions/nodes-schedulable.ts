@@ -1,6 +1,6 @@
 /** No Node is cordoned. A run does not wait for a Node that the user has cordoned. */
 import { counted } from '../../base/plural.ts';
-import { isCordonedByOwner } from '../../kubernetes/drain/cordon.ts';
+import { isCordonedByUser } from '../../kubernetes/drain/cordon.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 
@@ -13,8 +13,7 @@ export const nodesSchedulable: HealthCheck = {
       const nodes = await session.nodes({ signal: input.signal });
       const cordoned = nodes.filter((node) => node.unschedulable).map((node) => node.name);
       if (cordoned.length === 0) return succeeded(counted(nodes.length, 'node'));
-      const isMeant =
-        input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByOwner(node));
+      const isMeant = input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByUser(node));
       return (isMeant ? waiting : failed)(`cordoned: ${cordoned.join(', ')}`, cordoned);
     }),
 };

@@ -11,7 +11,7 @@ import { createNodeReaders } from '../probes/looked-at.ts';
 import { extensionServices } from './extension-services.ts';
 import { firmware } from './firmware.ts';
 import { imageContent } from './image-content.ts';
-import { promiseCheck, type ClusterFacts, type Promised } from './promises.ts';
+import { capabilityCheck, type ClusterFacts, type ExpectedCapability } from './promises.ts';
 
 /** The checks share cached node reads, so build them anew for each health evaluation. */
 export function partChecks(input: HealthInput): readonly HealthCheck[] {
@@ -21,13 +21,13 @@ export function partChecks(input: HealthInput): readonly HealthCheck[] {
     imageContent(nodes),
     extensionServices(nodes),
     firmware(nodes),
-    ...[...promisedHardware(input.cluster), ...promisedFeatures(input.cluster)].map((promised) =>
-      promiseCheck(promised, nodes, cluster),
+    ...[...expectedHardware(input.cluster), ...expectedFeatures(input.cluster)].map((promised) =>
+      capabilityCheck(promised, nodes, cluster),
     ),
   ];
 }
 
-function promisedHardware({ nodes }: Cluster): readonly Promised[] {
+function expectedHardware({ nodes }: Cluster): readonly ExpectedCapability[] {
   const names = [...new Set(nodes.flatMap(({ hardware }) => hardware))];
   return names.flatMap((name) => {
     const lookup = findHardware(name);
@@ -40,13 +40,13 @@ function promisedHardware({ nodes }: Cluster): readonly Promised[] {
   });
 }
 
-function promisedFeatures(cluster: Cluster): readonly Promised[] {
+function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
   const perNode = cluster.nodes.flatMap((spec) =>
     featuresOf(cluster, spec).map(({ feature, definition, use }) => ({
       name: feature.name,
       spec,
       probes: probesOfFeature(definition, use),
-      ...(definition.inCluster === undefined ? {} : { installation: installationOf(definition) }),
+      ...(definition.inCluster === undefined ? {} : { installation: installationHint(definition) }),
     })),
   );
   const names = [...new Set(perNode.map(({ name }) => name))];
@@ -57,7 +57,7 @@ function promisedFeatures(cluster: Cluster): readonly Promised[] {
   });
 }
 
-function installationOf({ name, files, addon }: FeatureDefinition): string {
+function installationHint({ name, files, addon }: FeatureDefinition): string {
   if (addon !== undefined && files === undefined)
     return `\`features: {${name}: {install: true}}\` lets Ichor install it`;
   return files === undefined

@@ -24,7 +24,7 @@ import { askCluster } from '../probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
 import type { NodeReaders } from '../probes/looked-at.ts';
 
-export interface Promised {
+export interface ExpectedCapability {
   readonly kind: 'hardware' | 'feature';
   readonly name: string;
   /** How to install the in-cluster component, if Ichor does not. */
@@ -39,7 +39,7 @@ interface Answered {
   readonly answer: ProbeAnswer;
 }
 
-export function promiseCheck(promised: Promised, nodes: NodeReaders, cluster: ClusterFacts): HealthCheck {
+export function capabilityCheck(promised: ExpectedCapability, nodes: NodeReaders, cluster: ClusterFacts): HealthCheck {
   return {
     name: `${promised.kind}-${promised.name}`,
     title: `${promised.kind} ${promised.name}`,
@@ -48,7 +48,7 @@ export function promiseCheck(promised: Promised, nodes: NodeReaders, cluster: Cl
       // A separate condition reports an unreachable Kubernetes API.
       const isAskable = (probe: Probe): boolean => input.kubernetes.kind === 'open' || !needsKubernetes(probe);
       const asked = promised.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
-      const perNode = await Promise.all(asked.map((node) => askOne(node, input, { nodes, cluster })));
+      const perNode = await Promise.all(asked.map((node) => runNodeProbes(node, input, { nodes, cluster })));
       const shared = asked[0]?.probes.filter(isClusterProbe) ?? [];
       const ofCluster = await Promise.all(
         shared.map(async (probe): Promise<Answered> => ({ place: 'cluster', answer: await askCluster(probe, input) })),
@@ -77,15 +77,15 @@ export interface ClusterFacts {
   configMap(place: NamespacedName): Promise<ConfigMap | undefined>;
 }
 
-interface Surroundings {
+interface ProbeContext {
   readonly nodes: NodeReaders;
   readonly cluster: ClusterFacts;
 }
 
-async function askOne(
-  { spec, probes }: Promised['nodes'][number],
+async function runNodeProbes(
+  { spec, probes }: ExpectedCapability['nodes'][number],
   input: HealthInput,
-  { nodes, cluster }: Surroundings,
+  { nodes, cluster }: ProbeContext,
 ): Promise<readonly Answered[]> {
   const node = input.nodes.find((candidate) => candidate.spec.name === spec.name);
   const own = probes.filter((probe) => !isClusterProbe(probe) && isWanted(probe, spec));

@@ -27,12 +27,12 @@ export const storage: HealthCheck = {
           (live) =>
             `StorageClass ${nameOf(live)}: ${text(live, 'provisioner') ?? 'no provisioner'}${defaults.includes(nameOf(live)) ? ', the default' : ''}; it belongs to ${ownerText(ownerOf(live))}`,
         ),
-        ...unbound.map((claim) => `PersistentVolumeClaim ${placeOf(claim)} is not bound`),
+        ...unbound.map((claim) => `PersistentVolumeClaim ${namespacedName(claim)} is not bound`),
       ];
       const [first] = unbound;
       if (first !== undefined)
         return waiting(
-          `${unbound.length} of ${claims.length} claims have no volume: ${placeOf(first)} (\`kubectl describe pvc -A\` says why)`,
+          `${unbound.length} of ${claims.length} claims have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
           evidence,
         );
       if (defaults.length > 1)
@@ -59,6 +59,6 @@ function nameOf({ metadata }: LiveObject): string {
   return metadata.name;
 }
 
-function placeOf({ metadata: { namespace, name } }: LiveObject): string {
+function namespacedName({ metadata: { namespace, name } }: LiveObject): string {
   return `${namespace ?? 'default'}/${name}`;
 }

@@ -8,18 +8,21 @@ import { lossesIn, neighbours, silentNeighbours, stuckThroughout, tcpCounter } f
 type Source = NodeReading & { readonly clock: Clock };
 
 /** The initial samples span three seconds: a SYN is resent after one second, and the kernel gives up on a neighbour after three. */
-const FIRST = { count: 3, gapMs: 1_500 };
+const INITIAL_SAMPLING = { count: 3, gapMs: 1_500 };
 /** Rapid samples, taken if the initial ones showed retransmissions. A lost packet is resent after 200 ms, so slower sampling would miss it. */
-const CLOSE = { count: 30, gapMs: 200 };
+const RAPID_SAMPLING = { count: 30, gapMs: 200 };
 
 /** The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
 export async function readConnections(source: Source): Promise<Partial<NodeReadings>> {
   const before = await readProc(source, 'net/snmp');
-  const [{ failure = '' }, first] = await Promise.all([queryDns(source, source.clock.now()), sample(source, FIRST)]);
+  const [{ failure = '' }, first] = await Promise.all([
+    queryDns(source, source.clock.now()),
+    sample(source, INITIAL_SAMPLING),
+  ]);
   const after = await readProc(source, 'net/snmp');
   const rise = (counter: string): number => tcpCounter(after, counter) - tcpCounter(before, counter);
   const isSuspect = rise('RetransSegs') > 1 || stuckThroughout(first).length > 0;
-  const tables = [...first, ...(isSuspect ? await sample(source, CLOSE) : [])];
+  const tables = [...first, ...(isSuspect ? await sample(source, RAPID_SAMPLING) : [])];
   const arp = await readProc(source, 'net/arp');
   return {
     dnsError: failure,
@@ -31,7 +34,7 @@ export async function readConnections(source: Source): Promise<Partial<NodeReadi
   };
 }
 
-async function sample(source: Source, { count, gapMs }: typeof FIRST): Promise<readonly string[]> {
+async function sample(source: Source, { count, gapMs }: typeof INITIAL_SAMPLING): Promise<readonly string[]> {
   const tables: string[] = [];
   const until = monotonic(source.clock) + 2 * count * gapMs;
   while (tables.length < count && monotonic(source.clock) < until) {

@@ -72,13 +72,13 @@ export async function readDeletions({ list, now }: KubernetesSource): Promise<Pa
     .map((one): Deletion => ({
       object: titleOf(one),
       overdueMs: now - dueAt(one),
-      why: whyKept(one),
+      why: whyStillTerminating(one),
       node: textAt(one, 'spec', 'nodeName'),
     }));
   return { deletions: deletions.slice(0, MAX_OBJECTS) };
 }
 
-function whyKept(object: LiveObject): string {
+function whyStillTerminating(object: LiveObject): string {
   const conditions = object.kind === 'Namespace' ? listAt(object, 'status', 'conditions') : [];
   const reasons = [
     ...conditions.flatMap((one) => (textAt(one, 'status') === 'True' ? (textAt(one, 'message') ?? []) : [])),

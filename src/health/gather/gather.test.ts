@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { evidenceWith, log } from '../../../test/support/doctor-evidence.ts';
 import { troubleOf } from './kubernetes.ts';
-import { notable, timed, withoutRecovered } from './log-lines.ts';
+import { notable, withTimestamps, withoutRecovered } from './log-lines.ts';
 import { lossesIn, silentNeighbours, stuckThroughout, tcpCounter } from './proc-net.ts';
 import { withoutSecrets } from './redact.ts';
 
@@ -47,7 +47,7 @@ test.each([
   '{"ts":1780315200000.27,"err":"no"}',
   'kern: warning: [2026-06-01T12:00:00.5Z]: r8169',
 ])('the line %j has its time, and so has the line after it', (line) => {
-  expect(notable('any', timed([line, 'more'])).map(({ at }) => new Date(at).toISOString())).toEqual(
+  expect(notable('any', withTimestamps([line, 'more'])).map(({ at }) => new Date(at).toISOString())).toEqual(
     Array(2).fill('2026-06-01T12:00:00.000Z'),
   );
 });

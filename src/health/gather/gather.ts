@@ -17,7 +17,7 @@ import { createLists } from './lists.ts';
 import { readObjects } from './objects.ts';
 import { readPodLog } from './pod-logs.ts';
 
-export interface GatherParts {
+export interface GatherOptions {
   readonly sessions: {
     talos(node: string, signal: AbortSignal): Promise<TalosNodeSession | undefined>;
     kubernetes(): KubernetesSession | undefined;
@@ -34,7 +34,7 @@ export interface GatherParts {
 const PARALLEL = 32;
 const CALL_MS = 10_000;
 
-interface Gathering extends GatherParts {
+interface GatherContext extends GatherOptions {
   readonly basics: Evidence;
   readonly signal: AbortSignal;
   readonly onUnread: (place: string) => (what: string, reason: unknown) => void;
@@ -42,9 +42,9 @@ interface Gathering extends GatherParts {
 }
 
 /** The result has no secrets, so it can be written to a report. */
-export async function gatherEvidence(basics: Evidence, parts: GatherParts, signal: AbortSignal): Promise<Evidence> {
+export async function gatherEvidence(basics: Evidence, parts: GatherOptions, signal: AbortSignal): Promise<Evidence> {
   const [secrets, unread] = [[...parts.secrets], [...basics.unread]];
-  const gathering: Gathering = {
+  const gathering: GatherContext = {
     ...parts,
     basics,
     signal,
@@ -71,7 +71,7 @@ export async function gatherEvidence(basics: Evidence, parts: GatherParts, signa
 
 async function gatherNode(
   known: NodeEvidence,
-  { sessions, signal, clock, onSecrets, onUnread }: Gathering,
+  { sessions, signal, clock, onSecrets, onUnread }: GatherContext,
 ): Promise<NodeEvidence> {
   const isInMaintenance = known.reached.kind === 'maintenance';
   const session = isUp(known) || isInMaintenance ? await sessions.talos(known.name, signal) : undefined;
@@ -90,7 +90,7 @@ async function gatherKubernetes({
   signal,
   clock,
   onUnread,
-}: Gathering): Promise<KubernetesEvidence | undefined> {
+}: GatherContext): Promise<KubernetesEvidence | undefined> {
   const session = sessions.kubernetes();
   if (basics.kubernetes === undefined || session === undefined) return undefined;
   const options = { signal, timeoutMs: CALL_MS };
@@ -117,7 +117,7 @@ async function gatherProbe({
   clock,
   signal,
   onUnread,
-}: Gathering): Promise<Evidence['probe']> {
+}: GatherContext): Promise<Evidence['probe']> {
   const server = sessions.kubernetes()?.objects;
   if (probe === undefined || server === undefined) return undefined;
   const nodes = basics.nodes.flatMap((node) => {

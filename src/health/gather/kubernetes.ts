@@ -29,7 +29,7 @@ export async function readKubernetes(
   return {
     pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
     events: warnings,
-    tightBudgets: budgets.filter(isTight).map(nameOf),
+    tightBudgets: budgets.filter(allowsNoDisruption).map(nameOf),
   };
 }
 
@@ -87,6 +87,6 @@ async function withLog(pod: TroubledPod, { podLog }: KubernetesSource): Promise<
   return { ...pod, messages: [...pod.messages, ...(await podLog(pod.node, pod.name)).map(({ text }) => text)] };
 }
 
-function isTight(budget: LiveObject): boolean {
+function allowsNoDisruption(budget: LiveObject): boolean {
   return valueAt(budget, 'status', 'disruptionsAllowed') === 0 && Number(valueAt(budget, 'status', 'expectedPods')) > 0;
 }

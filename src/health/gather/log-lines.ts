@@ -8,7 +8,7 @@ const DATE = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)/;
 const EPOCH_MS = /^\{"ts":(\d{13})/;
 
 /** Talos logs in UTC. A line without a timestamp inherits the previous line's. */
-export function timed(lines: readonly string[]): readonly LogLine[] {
+export function withTimestamps(lines: readonly string[]): readonly LogLine[] {
   let at = 0;
   return lines.map((line) => {
     const text = stripVTControlCharacters(line);

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/system.ts';
 import { defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { NodeReadings } from '../evidence.ts';
-import { notable, timed, withoutRecovered } from './log-lines.ts';
+import { notable, withTimestamps, withoutRecovered } from './log-lines.ts';
 import { readConnections, readSysctls } from './connections.ts';
 import { secretsIn } from './running-config.ts';
 import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
@@ -56,7 +56,7 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   const streams = ids.map((id) => [id, session.logs({ id, tailLines: TAIL_LINES }, options)] as const);
   // A container has no kernel of its own.
   const all = isContainer ? streams : [...streams, ['kernel', session.dmesg({}, options)] as const];
-  const logs = await Promise.all(all.map(async ([id, stream]) => [id, timed(await linesOf(stream))] as const));
+  const logs = await Promise.all(all.map(async ([id, stream]) => [id, withTimestamps(await linesOf(stream))] as const));
   // Take the node's current time from the last API call in machined's log, which the doctor has just made.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   return {

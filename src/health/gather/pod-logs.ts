@@ -6,7 +6,7 @@ import type { LogLine } from '../evidence.ts';
 import { CNI_AGENT } from '../facts.ts';
 import type { ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
-import { timed } from './log-lines.ts';
+import { withTimestamps } from './log-lines.ts';
 import { isActive, nameOf } from './object-fields.ts';
 
 const TAIL_LINES = 30;
@@ -27,7 +27,7 @@ export async function readPodLog(
   );
   // Strip the timestamp and stream name that the container runtime puts before each line.
   return logs
-    .flatMap(timed)
+    .flatMap(withTimestamps)
     .map(({ at, text }) => ({ at, text: text.replace(/^\S+ std(out|err) [FP] ?/, '') }))
     .filter(({ text }) => text.trim() !== '')
     .toSorted((left, right) => left.at - right.at);

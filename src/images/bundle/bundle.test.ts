@@ -11,7 +11,7 @@ import type { Fetch } from '../http.ts';
 import { planImage } from '../plan-image.ts';
 import { blobPath, readBundle, verifyBundle } from './bundle.ts';
 import { exportBundle } from './export.ts';
-import type { BundleWorld } from './export.ts';
+import type { BundleDependencies } from './export.ts';
 import { parseImageReference } from './image-reference.ts';
 import { pullImage } from './pull.ts';
 import { createBundleServer } from './serve.ts';
@@ -37,7 +37,7 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-function world(fetch: Fetch, cacheName = 'cache'): BundleWorld {
+function world(fetch: Fetch, cacheName = 'cache'): BundleDependencies {
   return {
     fetch,
     clock,

@@ -38,7 +38,7 @@ export interface BundleRequest {
   readonly onProgress?: (progress: DownloadProgress) => void;
 }
 
-export interface BundleWorld {
+export interface BundleDependencies {
   readonly factory: ImageFactory;
   readonly cache: AssetCache;
   readonly fetch: Fetch;
@@ -47,7 +47,7 @@ export interface BundleWorld {
   readonly insecure?: readonly string[];
 }
 
-export async function exportBundle(world: BundleWorld, request: BundleRequest): Promise<Bundle> {
+export async function exportBundle(world: BundleDependencies, request: BundleRequest): Promise<Bundle> {
   await mkdir(join(request.folder, 'blobs'), { recursive: true });
   const schematics = await collectSchematics(world, request);
   const assets = await collectAssets(world, request);
@@ -58,7 +58,7 @@ export async function exportBundle(world: BundleWorld, request: BundleRequest): 
 }
 
 async function collectSchematics(
-  { factory }: BundleWorld,
+  { factory }: BundleDependencies,
   { plans, media = [], firstBoot = [], signal, onStep }: BundleRequest,
 ): Promise<Bundle['schematics']> {
   const found = new Map<string, string>();
@@ -77,7 +77,7 @@ async function collectSchematics(
 }
 
 async function collectAssets(
-  { cache, fetch }: BundleWorld,
+  { cache, fetch }: BundleDependencies,
   { folder, plans, assets, media = [], firstBoot = [], signal, onStep, onProgress }: BundleRequest,
 ): Promise<readonly BundledAsset[]> {
   const found = new Map<string, BundledAsset>();
@@ -110,7 +110,7 @@ async function collectAssets(
 }
 
 async function collectImages(
-  world: BundleWorld,
+  world: BundleDependencies,
   { folder, plans, images = [], signal, onStep }: BundleRequest,
 ): Promise<readonly BundledImage[]> {
   const architectures = [...new Set(plans.map(({ arch }) => arch))];

@@ -65,7 +65,7 @@ function shouldRetry(error: IchorError): boolean {
 async function attempt(url: string, partial: Partial, options: DownloadOptions): Promise<number> {
   const begun = await resumePoint(partial);
   const headers = begun === undefined ? {} : { range: `bytes=${begun.size}-`, 'if-range': begun.validator };
-  const watch = createWatch(options);
+  const watch = createResettableDeadline(options);
   try {
     watch.expect(options.firstByteTimeoutMs ?? 30 * 60_000);
     const response = await request(options.fetch, url, { headers, signal: watch.signal });
@@ -77,14 +77,14 @@ async function attempt(url: string, partial: Partial, options: DownloadOptions):
   }
 }
 
-interface Reception {
+interface ReceiveContext {
   readonly url: string;
   readonly partial: Partial;
   readonly begun: number;
-  readonly watch: Watch;
+  readonly watch: ResettableDeadline;
 }
 
-async function receive(response: Response, reception: Reception, options: DownloadOptions): Promise<number> {
+async function receive(response: Response, reception: ReceiveContext, options: DownloadOptions): Promise<number> {
   const { url, partial, begun, watch } = reception;
   const isContinued = response.status === 206 && rangeStart(response) === begun;
   if (response.status === 416 || (response.status === 206 && !isContinued)) {
@@ -107,15 +107,15 @@ async function receive(response: Response, reception: Reception, options: Downlo
   return size;
 }
 
-interface Appending {
+interface AppendContext {
   readonly partial: Partial;
   readonly start: number;
-  readonly watch: Watch;
+  readonly watch: ResettableDeadline;
   readonly meter: Meter;
   readonly stallMs: number;
 }
 
-async function append(response: Response, { partial, start, watch, meter, stallMs }: Appending): Promise<number> {
+async function append(response: Response, { partial, start, watch, meter, stallMs }: AppendContext): Promise<number> {
   const reader = response.body?.getReader();
   const file: FileHandle = await open(partial.path, start === 0 ? 'w' : 'r+');
   let position = start;
@@ -149,7 +149,7 @@ function cacheWriteError(path: string, reason: unknown): IchorError {
 }
 
 /** A deadline that is set anew before every step. */
-interface Watch {
+interface ResettableDeadline {
   readonly signal: AbortSignal;
   /** Rejects when the signal aborts; for reads that do not heed signals. */
   readonly aborted: Promise<never>;
@@ -157,7 +157,7 @@ interface Watch {
   dispose(): void;
 }
 
-function createWatch({ clock, signal }: DownloadOptions): Watch {
+function createResettableDeadline({ clock, signal }: DownloadOptions): ResettableDeadline {
   const controller = new AbortController();
   const onParent = (): void => controller.abort(signal?.reason);
   if (signal?.aborted === true) onParent();

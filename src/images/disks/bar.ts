@@ -1,5 +1,5 @@
 /** Renders a disk budget as a one-line bar with a legend. The output is plain text; the caller adds colours. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import type { BudgetPartition, DiskBudget } from './budget.ts';
 
 export interface DiskBar {
@@ -65,7 +65,7 @@ function needed({ sizeBytes, neededBytes }: BudgetPartition): bigint {
 function legendOf(budget: DiskBudget, parts: readonly Part[]): readonly string[] {
   const last =
     budget.overByBytes > 0n
-      ? `! short by ${bothUnits(budget.overByBytes)}`
-      : `${FREE} free ${bothUnits(budget.freeBytes)}`;
-  return [...parts.map(({ sign, label, sizeBytes }) => `${sign} ${label} ${bothUnits(sizeBytes)}`), last];
+      ? `! short by ${decimalAndBinarySize(budget.overByBytes)}`
+      : `${FREE} free ${decimalAndBinarySize(budget.freeBytes)}`;
+  return [...parts.map(({ sign, label, sizeBytes }) => `${sign} ${label} ${decimalAndBinarySize(sizeBytes)}`), last];
 }

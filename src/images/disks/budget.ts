@@ -2,7 +2,7 @@
  * Computes a disk's layout to the byte: system partitions, EPHEMERAL, then volumes in Talos' creation order (non-growing first, then by
  * smaller maximum, then by name).
  */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import {
   EPHEMERAL_MIN_BYTES,
   GPT_HEAD_BYTES,
@@ -67,7 +67,10 @@ export interface BudgetFinding {
 
 export function planDiskBudget(request: BudgetRequest): DiskBudget {
   const overheadBytes = GPT_HEAD_BYTES + GPT_TAIL_BYTES;
-  const wants = [...systemWants(request), ...request.volumes.toSorted(inTalosOrder).map(volumeWant)];
+  const wants = [
+    ...systemPartitionRequests(request),
+    ...request.volumes.toSorted(inTalosOrder).map(volumePartitionRequest),
+  ];
   const needed = wants.reduce((sum, { neededBytes }) => sum + neededBytes, overheadBytes);
   const partitions: BudgetPartition[] = [];
   let left = request.diskSizeBytes - overheadBytes;
@@ -95,7 +98,7 @@ export function planDiskBudget(request: BudgetRequest): DiskBudget {
   return { ...budget, findings: findingsOf(request, { ...budget, findings: [] }, wants) };
 }
 
-interface Want {
+interface PartitionRequest {
   readonly label: string;
   readonly kind: BudgetPartition['kind'];
   readonly neededBytes: bigint;
@@ -104,12 +107,12 @@ interface Want {
   readonly wanted: bigint | string | undefined;
 }
 
-function systemWants({ system }: BudgetRequest): readonly Want[] {
+function systemPartitionRequests({ system }: BudgetRequest): readonly PartitionRequest[] {
   if (system === undefined) return [];
   const { talos, layout, ephemeral = {} } = system;
   const minimum = ephemeral.minSizeBytes ?? EPHEMERAL_MIN_BYTES;
   return [
-    ...systemPartitions(talos, layout).map(({ label, sizeBytes }): Want => ({
+    ...systemPartitions(talos, layout).map(({ label, sizeBytes }): PartitionRequest => ({
       label,
       kind: 'system',
       neededBytes: sizeBytes,
@@ -127,7 +130,7 @@ function systemWants({ system }: BudgetRequest): readonly Want[] {
 }
 
 /** Counts the maximum as required, because Talos silently creates a smaller volume if space is short. */
-function volumeWant({ name, minSizeBytes, maxSizeBytes, relativeMaxSize }: BudgetVolume): Want {
+function volumePartitionRequest({ name, minSizeBytes, maxSizeBytes, relativeMaxSize }: BudgetVolume): PartitionRequest {
   return {
     label: `u-${name}`,
     kind: 'volume',
@@ -152,7 +155,11 @@ function inTalosOrder(left: BudgetVolume, right: BudgetVolume): number {
   return left.name < right.name ? -1 : 1;
 }
 
-function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly Want[]): readonly BudgetFinding[] {
+function findingsOf(
+  request: BudgetRequest,
+  budget: DiskBudget,
+  wants: readonly PartitionRequest[],
+): readonly BudgetFinding[] {
   const findings: BudgetFinding[] = [];
   const openEphemeral =
     wants.some(({ kind, wanted }) => kind === 'ephemeral' && wanted === undefined) && request.volumes.length > 0;
@@ -169,7 +176,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     findings.push({
       severity: isStarved ? 'error' : 'warning',
       rule: 'disk-over-committed',
-      message: `${bothUnits(sum)} do not fit on ${bothUnits(budget.diskSizeBytes)}: short by ${bothUnits(budget.overByBytes)}`,
+      message: `${decimalAndBinarySize(sum)} do not fit on ${decimalAndBinarySize(budget.diskSizeBytes)}: short by ${decimalAndBinarySize(budget.overByBytes)}`,
       hint: smallerHint(budget),
     });
   }
@@ -179,7 +186,7 @@ function findingsOf(request: BudgetRequest, budget: DiskBudget, wants: readonly 
     if (smallest >= XFS_MIN_BYTES) continue;
     findings.push({
       ...byRule('volume-below-xfs'),
-      message: `${name} may become as small as ${bothUnits(smallest)}; below ${bothUnits(XFS_MIN_BYTES)} XFS is created with an unsupported option`,
+      message: `${name} may become as small as ${decimalAndBinarySize(smallest)}; below ${decimalAndBinarySize(XFS_MIN_BYTES)} XFS is created with an unsupported option`,
       hint: 'Set a minSize for the volume.',
     });
   }
@@ -204,5 +211,5 @@ function smallerHint({ partitions, overByBytes }: DiskBudget): string {
     .toSorted((left, right) => (left.neededBytes > right.neededBytes ? 1 : -1))[0];
   if (volume === undefined || volume.neededBytes <= overByBytes)
     return 'Use a larger disk, or reduce the size of EPHEMERAL.';
-  return `${volume.label} could have ${bothUnits(volume.neededBytes - overByBytes)} at most.`;
+  return `${volume.label} could have ${decimalAndBinarySize(volume.neededBytes - overByBytes)} at most.`;
 }

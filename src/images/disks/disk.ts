@@ -1,5 +1,5 @@
 /** A disk as Talos' `Disks.block.talos.dev` describes it, and its content as `DiscoveredVolumes` shows it. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 
 export interface DiskFacts {
   /** `/dev/nvme0n1`. */
@@ -43,5 +43,5 @@ export function describeDisk(disk: DiskFacts): string {
     disk.model ?? 'disk',
     ...(disk.serial === undefined || disk.serial === '' ? [] : [`serial ${disk.serial}`]),
   ].join(', ');
-  return `${disk.devPath}: ${name}, ${bothUnits(BigInt(disk.sizeBytes))}`;
+  return `${disk.devPath}: ${name}, ${decimalAndBinarySize(BigInt(disk.sizeBytes))}`;
 }

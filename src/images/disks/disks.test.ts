@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { renderDiskBar } from './bar.ts';
 import { planDiskBudget, type BudgetVolume } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
@@ -215,7 +215,7 @@ test('EPHEMERAL without a cap takes the disk before any volume: an error', () =>
 
 // @proves S1-29
 test('sizes are shown in GB and GiB side by side', () => {
-  expect(bothUnits(100n * GIB)).toBe('107.4 GB (100.0 GiB)');
+  expect(decimalAndBinarySize(100n * GIB)).toBe('107.4 GB (100.0 GiB)');
 });
 
 test('the system partitions follow version and boot loader', () => {

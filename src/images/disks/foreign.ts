@@ -32,7 +32,7 @@ export function foreignContent(
     if (ownership.isOwn && (kind === 'talos' || isOwnVolume(volume, ownership))) continue;
     found.push({ kind, devPath: volume.devPath, text: `${NAMES[kind]} on ${volume.devPath}${nameOf(volume)}` });
   }
-  return withoutDoubles(found);
+  return collapseTalosPartitions(found);
 }
 
 const NAMES: Readonly<Record<ForeignKind, string>> = {
@@ -101,7 +101,7 @@ function nameOf({ partitionLabel, label }: DiscoveredVolume): string {
 }
 
 /** One line for Talos, however many partitions it has. */
-function withoutDoubles(found: readonly ForeignContent[]): readonly ForeignContent[] {
+function collapseTalosPartitions(found: readonly ForeignContent[]): readonly ForeignContent[] {
   const first = found.find(({ kind }) => kind === 'talos');
   return found.filter((content) => content.kind !== 'talos' || content === first);
 }

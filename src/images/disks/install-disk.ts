@@ -1,5 +1,5 @@
 /** Whether the disk that Talos is, or is going to be, installed on is large enough for its role. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { GIB, INSTALL_DISK_DOCUMENTED_BYTES, INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { EARLY_IMAGE_CLEARING, imageRoom } from '../../catalog/image-space.ts';
@@ -32,7 +32,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
     return [
       {
         ...byRule('install-disk-too-small'),
-        message: `${describeDisk(use.disk)} is too small: Talos installs on ${bothUnits(INSTALL_DISK_MIN_BYTES)} at least`,
+        message: `${describeDisk(use.disk)} is too small: Talos installs on ${decimalAndBinarySize(INSTALL_DISK_MIN_BYTES)} at least`,
       },
     ];
   }
@@ -40,7 +40,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
     return [
       {
         ...byRule('install-disk-small'),
-        message: `${describeDisk(use.disk)} is below the ${bothUnits(INSTALL_DISK_DOCUMENTED_BYTES)} that the documentation asks for`,
+        message: `${describeDisk(use.disk)} is below the ${decimalAndBinarySize(INSTALL_DISK_DOCUMENTED_BYTES)} that the documentation asks for`,
       },
     ];
   }
@@ -56,11 +56,11 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
     {
       ...byRule('install-disk-tight'),
       message:
-        `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${bothUnits(ephemeralBytes)}, the kubelet evicts from ` +
-        `${bothUnits(evictionBytes)} on, and an image needs twice its size during a pull: an image above ${bothUnits(largestImageBytes)} is evicted before it runs`,
+        `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet evicts from ` +
+        `${decimalAndBinarySize(evictionBytes)} on, and an image needs twice its size during a pull: an image above ${decimalAndBinarySize(largestImageBytes)} is evicted before it runs`,
       hint: isCapped
-        ? `Give EPHEMERAL a maxSize of ${bothUnits(wanted - SYSTEM_BYTES)} or more.`
-        : `Use a disk of ${bothUnits(wanted)} or more.`,
+        ? `Give EPHEMERAL a maxSize of ${decimalAndBinarySize(wanted - SYSTEM_BYTES)} or more.`
+        : `Use a disk of ${decimalAndBinarySize(wanted)} or more.`,
     },
   ];
 }
@@ -72,7 +72,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
     {
       ...byRule('install-disk-tight'),
       message: `${describeDisk(disk)} is tight for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
-      hint: `Use a disk of ${bothUnits(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
+      hint: `Use a disk of ${decimalAndBinarySize(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
     },
   ];
 }

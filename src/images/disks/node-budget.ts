@@ -15,7 +15,7 @@ export interface NodeDiskBudget {
 }
 
 /** The volume kinds that need a new partition. The others already exist or belong to Talos. */
-const PLACED: readonly Volume['kind'][] = ['user', 'raw', 'swap'];
+const PARTITIONED_KINDS: readonly Volume['kind'][] = ['user', 'raw', 'swap'];
 
 /**
  * Budgets for the system disk and each disk with a declared volume; none if the node has no volumes. Skips selectors that do not resolve to
@@ -124,5 +124,7 @@ function layoutOf({ proxmox }: NodeSpec): BootLayout {
 }
 
 function partitionsOf(node: NodeSpec): readonly Volume[] {
-  return declaredVolumes(node).filter(({ kind, isUnpartitioned }) => PLACED.includes(kind) && !isUnpartitioned);
+  return declaredVolumes(node).filter(
+    ({ kind, isUnpartitioned }) => PARTITIONED_KINDS.includes(kind) && !isUnpartitioned,
+  );
 }

@@ -2,7 +2,7 @@
  * Plans the changes from a node's current volumes to the wanted ones. Talos can grow a volume into the free space after it, but never shrinks,
  * moves, encrypts or reformats an existing one.
  */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 
 /**
@@ -76,7 +76,11 @@ export function planVolumeChanges(
 
 function creation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeChange {
   const size = maxSizeBytes ?? minSizeBytes;
-  return { kind: 'create', id, text: `${id} is made${size === undefined ? '' : ` with ${bothUnits(size)}`}` };
+  return {
+    kind: 'create',
+    id,
+    text: `${id} is made${size === undefined ? '' : ` with ${decimalAndBinarySize(size)}`}`,
+  };
 }
 
 function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
@@ -101,7 +105,7 @@ function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): Vo
   return {
     kind: 'grow',
     id: now.id,
-    text: `${now.id} grows from ${bothUnits(now.sizeBytes)} to ${bothUnits(reached)} at the next boot`,
+    text: `${now.id} grows from ${decimalAndBinarySize(now.sizeBytes)} to ${decimalAndBinarySize(reached)} at the next boot`,
   };
 }
 
@@ -127,10 +131,10 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
   if (sizeBytes === undefined) return undefined;
   const { maxSizeBytes: max, minSizeBytes: min, grow } = want;
   if (max !== undefined && isClearlyAbove(sizeBytes, max))
-    return `it has ${bothUnits(sizeBytes)} and is to have ${bothUnits(max)} at most, and Talos never shrinks a partition`;
+    return `it has ${decimalAndBinarySize(sizeBytes)} and is to have ${decimalAndBinarySize(max)} at most, and Talos never shrinks a partition`;
   const growth = grow ? freeBehindBytes : 0n;
   if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
-  return `it has ${bothUnits(sizeBytes)} and is to have ${bothUnits(min)} at least, and ${grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`;
+  return `it has ${decimalAndBinarySize(sizeBytes)} and is to have ${decimalAndBinarySize(min)} at least, and ${grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`;
 }
 
 /** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */
@@ -142,11 +146,11 @@ export function remakeProcedure(id: string, node: VolumeOwner): readonly string[
       'talosctl -n NODE wipe disk PARTITION --drop-partition',
       'ichor apply: Talos recreates the volume',
     ];
-  const begin = node.isAlone === true ? ['talosctl -n NODE etcd snapshot db.snapshot'] : leave(node);
+  const begin = node.isAlone === true ? ['talosctl -n NODE etcd snapshot db.snapshot'] : stepsBeforeReset(node);
   return [
     ...begin,
     ...(resetDropsPartitions(node.talos) ? resetEphemeral(node) : dropFromMaintenance(node)),
-    ...end(node),
+    ...stepsAfterReset(node),
   ];
 }
 
@@ -157,7 +161,7 @@ export function wipeProcedure(id: string, node: VolumeOwner): readonly string[] 
   return remakeProcedure(id, { ...node, talos: 'v1.12.0' }).filter((line) => !line.includes('edit machineconfig'));
 }
 
-function leave({ role, talos }: VolumeOwner): readonly string[] {
+function stepsBeforeReset({ role, talos }: VolumeOwner): readonly string[] {
   const seeToQuorum = role === 'controlplane' ? ['check that etcd keeps its quorum when this node leaves'] : [];
   // A graceful reset drains the node and leaves etcd by itself.
   if (resetDropsPartitions(talos)) return seeToQuorum;
@@ -182,7 +186,7 @@ function dropFromMaintenance({ isAlone = false }: VolumeOwner): readonly string[
   ];
 }
 
-function end({ role, isAlone = false }: VolumeOwner): readonly string[] {
+function stepsAfterReset({ role, isAlone = false }: VolumeOwner): readonly string[] {
   // `ichor apply` bootstraps a new etcd when it finds none: the snapshot has to be restored before.
   if (isAlone) return ['before any `ichor apply`: talosctl -n NODE bootstrap --recover-from=db.snapshot'];
   return [

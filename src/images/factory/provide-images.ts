@@ -22,7 +22,7 @@ export interface RequiredImage {
   readonly digests?: Readonly<Record<string, string>> | undefined;
 }
 
-export interface ProvideParts {
+export interface ProvideDependencies {
   open(factory: string): ImageFactory;
   /** Asks for consent before private data is sent to a public factory. Rejects if consent is refused. */
   publish(publication: Publication): Promise<void>;
@@ -46,7 +46,7 @@ interface Group extends Omit<RequiredImage, 'node'> {
 const PARALLEL = 4;
 
 export async function provideImages(
-  parts: ProvideParts,
+  parts: ProvideDependencies,
   wanted: readonly RequiredImage[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -99,7 +99,7 @@ function groupsOf(wanted: readonly RequiredImage[]): readonly Group[] {
   return [...groups.values()];
 }
 
-async function provideFrom(parts: ProvideParts, groups: readonly Group[], signal: AbortSignal): Promise<void> {
+async function provideFrom(parts: ProvideDependencies, groups: readonly Group[], signal: AbortSignal): Promise<void> {
   const [first] = groups;
   if (first === undefined) return;
   const host = hostOf(first.factory);
@@ -117,7 +117,7 @@ async function provideFrom(parts: ProvideParts, groups: readonly Group[], signal
 }
 
 async function submitNew(
-  { publish, report }: ProvideParts,
+  { publish, report }: ProvideDependencies,
   factory: ImageFactory,
   { groups, host }: { readonly groups: readonly Group[]; readonly host: string },
   signal: AbortSignal,
@@ -164,7 +164,7 @@ function checkId({ image, nodes, factory }: Group, id: string): void {
 }
 
 async function build(
-  { report }: ProvideParts,
+  { report }: ProvideDependencies,
   factory: ImageFactory,
   group: Group,
   signal: AbortSignal,
@@ -188,7 +188,7 @@ async function build(
 
 /** Handles an unreachable factory. The machines may still reach it, so this only warns if no schematic needs submitting. */
 function handleUnreachableFactory(
-  { elsewhere, report }: ProvideParts,
+  { elsewhere, report }: ProvideDependencies,
   groups: readonly Group[],
   reason: IchorError,
 ): void {

@@ -1,6 +1,6 @@
 /** Lists the local block devices with `lsblk`, and decides which are safe to write an image to. */
 import * as z from 'zod';
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 
 /** Runs a program and gives its standard output; rejects when it cannot be run or fails. Injected. */
@@ -135,11 +135,11 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
   if (device.sizeBytes === 0) reasons.push('it is empty: no medium is in it');
   else if (device.sizeBytes < rules.imageBytes)
     reasons.push(
-      `it has ${bothUnits(BigInt(device.sizeBytes))}, and the image needs ${bothUnits(BigInt(rules.imageBytes))}`,
+      `it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, and the image needs ${decimalAndBinarySize(BigInt(rules.imageBytes))}`,
     );
   const largest = rules.largestBytes ?? 256 * 2 ** 30;
   if (device.sizeBytes > largest)
-    reasons.push(`it has ${bothUnits(BigInt(device.sizeBytes))}, more than a stick is expected to have`);
+    reasons.push(`it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, more than a stick is expected to have`);
   return reasons;
 }
 
@@ -149,7 +149,7 @@ export function describeBlockDevice(device: BlockDevice): string {
     device.model ?? 'disk',
     ...(device.serial === undefined ? [] : [`serial ${device.serial}`]),
     ...(device.transport === undefined ? [] : [device.transport]),
-    bothUnits(BigInt(device.sizeBytes)),
+    decimalAndBinarySize(BigInt(device.sizeBytes)),
   ];
   const contents = withDescendants(device).flatMap(({ filesystem, label }) =>
     filesystem === undefined ? [] : [[filesystem, label].filter(Boolean).join(' ')],

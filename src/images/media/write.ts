@@ -31,14 +31,14 @@ export interface WrittenMedia {
   readonly wasReadFromDevice: boolean;
 }
 
-export interface MediaWorld {
+export interface MediaDependencies {
   readonly run: RunProgram;
   readonly clock: Clock;
 }
 
 const CHUNK_BYTES = 4 * 2 ** 20;
 
-export async function writeMedia(world: MediaWorld, request: WriteMediaRequest): Promise<WrittenMedia> {
+export async function writeMedia(world: MediaDependencies, request: WriteMediaRequest): Promise<WrittenMedia> {
   const { imagePath, device } = request;
   const { size } = await stat(imagePath);
   await checkImage(imagePath);
@@ -95,7 +95,7 @@ function checkConfirmation({ device, confirmation }: WriteMediaRequest): void {
 
 /** The name may belong to another device by now: sticks are unplugged and names are reused. */
 async function checkDevice(
-  { run }: MediaWorld,
+  { run }: MediaDependencies,
   { device, rules }: WriteMediaRequest,
   imageBytes: number,
 ): Promise<void> {
@@ -113,7 +113,7 @@ async function checkDevice(
 }
 
 async function copy(
-  { clock }: MediaWorld,
+  { clock }: MediaDependencies,
   { imagePath, device, onProgress, signal }: WriteMediaRequest,
   size: number,
 ): Promise<string> {
@@ -141,7 +141,7 @@ async function copy(
 }
 
 async function hashDevice(
-  { clock }: MediaWorld,
+  { clock }: MediaDependencies,
   { device, onProgress, signal }: WriteMediaRequest,
   size: number,
 ): Promise<string> {

@@ -100,7 +100,7 @@ const AGENTS: Readonly<Record<string, string>> = {
 };
 
 /** Maps `part-of` and `component` labels to GitOps tools. The labels stay the same under any workload name. */
-const SYNCING: Readonly<Record<string, string>> = {
+const GITOPS_TOOL_BY_LABELS: Readonly<Record<string, string>> = {
   'argocd application-controller': 'argocd',
   'flux kustomize-controller': 'flux',
 };
@@ -116,7 +116,7 @@ export async function listWorkloads(
 /** The network plugin or GitOps tool that this workload belongs to. */
 export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject): string | undefined {
   if (kind === 'DaemonSet') return AGENTS[name];
-  return SYNCING[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
+  return GITOPS_TOOL_BY_LABELS[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
 }
 
 /** The workload's chart version, or else its application version. */

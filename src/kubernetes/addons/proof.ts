@@ -50,12 +50,12 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
       const object = labelled(manifest, proof.name);
       const address = await kinds.addressOf(referenceOf(object), { signal });
       if (address === undefined) return { kind: 'waiting', waitingFor: `the kind ${object.kind} to be served` };
-      const live = await provide(server, address, object, signal);
+      const live = await ensureTestObject(server, address, object, signal);
       if (live === undefined)
         return { kind: 'waiting', waitingFor: `an earlier ${objectText(referenceOf(object))} to be gone` };
       own.push(live);
     }
-    const states = own.map(stateOfPart);
+    const states = own.map(testObjectState);
     const failure = states.find(({ kind }) => kind === 'failed');
     if (failure?.kind === 'failed') {
       await removeProof(server, proof.name, signal, proof.namespace);
@@ -91,7 +91,7 @@ async function removeProof(
  * Returns the live object, creating it if needed. Undefined while one from an earlier run is being deleted: pods are immutable, and an old
  * result is stale.
  */
-async function provide(
+async function ensureTestObject(
   server: ObjectServer,
   address: ObjectAddress,
   object: Manifest,
@@ -123,9 +123,9 @@ function labelled(object: Manifest, proof: string): Manifest {
   };
 }
 
-type PartState = { readonly kind: 'done' } | Exclude<ProofOutcome, { readonly kind: 'proved' }>;
+type TestObjectState = { readonly kind: 'done' } | Exclude<ProofOutcome, { readonly kind: 'proved' }>;
 
-function stateOfPart(object: LiveObject): PartState {
+function testObjectState(object: LiveObject): TestObjectState {
   if (object.kind !== 'Pod') return { kind: 'done' };
   const name = `Pod ${object.metadata.name}`;
   const status = map(object, 'status');

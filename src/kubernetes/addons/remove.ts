@@ -18,7 +18,7 @@ import {
 import { FIELD_MANAGER, ownerOf } from './owner.ts';
 import { writeAppliedManifests } from './applied-manifests.ts';
 
-export interface RemovalWants {
+export interface AddonRemovalOptions {
   /** All volumes of this provisioner need the add-on, whatever their StorageClass. */
   readonly provisioner?: string;
   /** Objects that confirm to the add-on that its removal is intended. */
@@ -26,7 +26,10 @@ export interface RemovalWants {
   /** The objects of the add-on's Helm release. */
   readonly released?: readonly ObjectReference[];
   /** Removes a Helm release, and returns the objects that stay. */
-  readonly uninstall?: (place: NamespacedName, announce: () => Promise<void>) => Promise<readonly ObjectReference[]>;
+  readonly uninstall?: (
+    place: NamespacedName,
+    confirmRemoval: () => Promise<void>,
+  ) => Promise<readonly ObjectReference[]>;
 }
 
 export type RemovalOutcome =
@@ -34,7 +37,7 @@ export type RemovalOutcome =
   | { readonly kind: 'removed'; readonly kept: readonly ObjectReference[] }
   | { readonly kind: 'waiting'; readonly waitingFor: string };
 
-interface Removal extends RemovalWants {
+interface Removal extends AddonRemovalOptions {
   readonly server: ObjectServer;
   readonly kinds: Kinds;
   readonly addon: string;
@@ -46,7 +49,7 @@ export async function removeAddon(
   server: ObjectServer,
   addon: string,
   signal: AbortSignal,
-  wants: RemovalWants = {},
+  wants: AddonRemovalOptions = {},
 ): Promise<RemovalOutcome> {
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return { kind: 'removed', kept: [] };
@@ -60,7 +63,7 @@ export async function removeAddon(
   const plain = objects.filter((object) => !released.has(objectKey(object)));
   for (const stage of STAGES.toReversed()) {
     for (const place of stage === 'workloads' ? (inventory.releases ?? []) : [])
-      kept.push(...((await wants.uninstall?.(place, () => announce(removal))) ?? []));
+      kept.push(...((await wants.uninstall?.(place, () => confirmRemoval(removal))) ?? []));
     for (const object of plain.filter((candidate) => stageOf(candidate) === stage).toReversed()) {
       const outcome = await removeObject(removal, object);
       if (outcome === 'kept') kept.push(object);
@@ -99,7 +102,7 @@ function placeOf({ metadata: { name, namespace } }: LiveObject): Pick<ObjectRefe
   return { name, ...(namespace === undefined ? {} : { namespace }) };
 }
 
-async function announce({ server, kinds, signal, announcement = [] }: Removal): Promise<void> {
+async function confirmRemoval({ server, kinds, signal, announcement = [] }: Removal): Promise<void> {
   for (const object of announcement) {
     const address = await kinds.addressOf(referenceOf(object), { signal });
     if (address !== undefined) await server.apply(address, object, { manager: FIELD_MANAGER, force: true }, { signal });

@@ -49,7 +49,10 @@ export function budgetOf(object: LiveObject): Budget {
   };
 }
 
-export function guards({ namespace, selector }: Budget, pod: Pick<PlacedPod, 'namespace' | 'labels'>): boolean {
+export function budgetSelectsPod(
+  { namespace, selector }: Budget,
+  pod: Pick<PlacedPod, 'namespace' | 'labels'>,
+): boolean {
   if (selector === undefined || namespace !== pod.namespace) return false;
   return (
     Object.entries(selector.labels).every(([key, value]) => pod.labels[key] === value) &&

@@ -10,7 +10,7 @@ export const CORDONED_BY = RECORDS.cordonedBy.name;
 /** Talos uncordons a Node with this annotation when it boots (siderolabs/talos k8s/node_apply.go, ApplyCordoned). */
 const CORDONED_BY_TALOS = 'talos.dev/cordoned';
 
-const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
+const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
 export async function cordonNode(
   objects: ObjectServer,
@@ -18,10 +18,10 @@ export async function cordonNode(
   holder: string,
   options: KubernetesCallOptions,
 ): Promise<void> {
-  const node = await objects.get(placeOf(name), options);
+  const node = await objects.get(nodeAddress(name), options);
   if (node === undefined || isCordoned(node)) return;
   const part = { metadata: { annotations: { [CORDONED_BY]: holder } }, spec: { unschedulable: true } };
-  await objects.merge(placeOf(name), part, options);
+  await objects.merge(nodeAddress(name), part, options);
 }
 
 /**
@@ -33,16 +33,16 @@ export async function uncordonNode(
   name: string,
   { isOff = false, ...options }: KubernetesCallOptions & { readonly isOff?: boolean },
 ): Promise<void> {
-  const node = await objects.get(placeOf(name), options);
+  const node = await objects.get(nodeAddress(name), options);
   if (node?.metadata.annotations?.[CORDONED_BY] === undefined) return;
   const part = isOff
     ? { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: 'true' } } }
     : { metadata: { annotations: { [CORDONED_BY]: null } }, spec: { unschedulable: null } };
-  await objects.merge(placeOf(name), part, options);
+  await objects.merge(nodeAddress(name), part, options);
 }
 
 /** True if the user set the cordon, so neither Ichor nor Talos will remove it. */
-export function isCordonedByOwner({ unschedulable, annotations }: KubernetesNode): boolean {
+export function isCordonedByUser({ unschedulable, annotations }: KubernetesNode): boolean {
   return unschedulable && !(CORDONED_BY in annotations) && !(CORDONED_BY_TALOS in annotations);
 }
 

@@ -5,7 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { createVirtualClock, type VirtualClock } from '../../sim/virtual-clock.ts';
 import type { EvictionAnswer, LiveObject, ObjectServer } from '../port.ts';
 import { CORDONED_BY, cordonNode, uncordonNode } from './cordon.ts';
-import { DRAIN_PATIENCE_MS, drainNode } from './drain.ts';
+import { DRAIN_STALL_TIMEOUT_MS, drainNode } from './drain.ts';
 import { resumeBudget, suspendBudget, suspendedBudgets } from './suspend.ts';
 
 interface PodWish {
@@ -116,7 +116,7 @@ describe('a drain', () => {
     const began = on.clock.now();
 
     await expect(on.drain()).rejects.toMatchObject({ message: `w-1 cannot be drained: n/web: ${HELD.why}` });
-    expect(on.clock.now() - began).toBeGreaterThanOrEqual(DRAIN_PATIENCE_MS);
+    expect(on.clock.now() - began).toBeGreaterThanOrEqual(DRAIN_STALL_TIMEOUT_MS);
   });
 
   test('gives up sooner where no waiting helps: two budgets, a finalizer', async () => {

@@ -7,7 +7,7 @@ import { plural } from '../../base/plural.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
-import { mustLeave, placedPod, podName, type PlacedPod } from './pods.ts';
+import { needsEviction, placedPod, podName, type PlacedPod } from './pods.ts';
 
 export interface DrainContext {
   readonly clock: Clock;
@@ -21,7 +21,7 @@ const POLL_MS = 1_000;
 /** The eviction retry interval, the same as kubectl's. */
 const RETRY_MS = 5_000;
 /** How long a drain may make no progress. Another replica may first have to pull its image and start. */
-export const DRAIN_PATIENCE_MS = 10 * 60_000;
+export const DRAIN_STALL_TIMEOUT_MS = 10 * 60_000;
 /** How long after its grace period a pod counts as stuck. The kubelet needs time to kill the pod and unmount its volumes. */
 const STUCK_MS = 2 * 60_000;
 
@@ -51,13 +51,13 @@ export async function drainNode(node: string, parts: DrainContext): Promise<numb
       if (state !== left) movedAt = now;
       left = state;
       await Promise.all(pods.leaving.map((pod) => evict(pod, attempts, parts)));
-      refuseStuck(node, pods.leaving, attempts, now);
+      throwIfStuck(node, pods.leaving, attempts, now);
       const text = progressText(node, pods.leaving, attempts);
       if (text !== told) parts.report(text);
       told = text;
     }
-    if (now - movedAt >= DRAIN_PATIENCE_MS + graceOf(pods))
-      throw stuckError(node, obstaclesOf(pods, attempts), heldHint(pods));
+    if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + graceOf(pods))
+      throw stuckError(node, obstaclesOf(pods, attempts), blockedEvictionHint(pods));
     await sleep(clock, POLL_MS, signal);
   }
 }
@@ -73,7 +73,7 @@ async function podsOn(node: string, { objects, signal }: DrainContext): Promise<
   try {
     const selection = { apiVersion: 'v1', plural: 'pods', fieldSelector: `spec.nodeName=${node}` };
     const pods = await server.list(selection, { signal, timeoutMs: 30_000 });
-    return { kind: 'read', leaving: pods.map(placedPod).filter(mustLeave) };
+    return { kind: 'read', leaving: pods.map(placedPod).filter(needsEviction) };
   } catch (reason) {
     signal.throwIfAborted();
     return { kind: 'unread', why: messageOf(reason) };
@@ -104,7 +104,7 @@ async function evict(
 }
 
 /** Throws if all remaining pods are stuck, so that waiting is pointless. */
-function refuseStuck(
+function throwIfStuck(
   node: string,
   leaving: readonly PlacedPod[],
   attempts: ReadonlyMap<string, Attempt>,
@@ -144,7 +144,7 @@ const HELD_HINT = 'Bring the missing replicas back or change the budget, then ru
 const ENDING_HINT = 'A finalizer is removed by its controller; `kubectl describe pod` says more. Then run this again.';
 
 /** Prefers the operator's hint, since its budget should not be edited by hand. */
-function heldHint(look: PodListing): string {
+function blockedEvictionHint(look: PodListing): string {
   const held = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy === undefined);
   const hints = held.map(({ labels }) => operatorOf(labels)?.hint);
   // If other pods are blocked too, the operator may just be waiting for them.

@@ -8,14 +8,14 @@ import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
 
 /** The list timeout. It is long because a large cluster has thousands of pods. */
-const ANSWER_MS = 30_000;
+const LIST_TIMEOUT_MS = 30_000;
 
 export async function readLoad(
   session: Pick<KubernetesSession, 'nodes' | 'objects'>,
   options: KubernetesCallOptions,
 ): Promise<ClusterLoad> {
   const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
-    session.objects.list({ apiVersion, plural }, { timeoutMs: ANSWER_MS, ...options });
+    session.objects.list({ apiVersion, plural }, { timeoutMs: LIST_TIMEOUT_MS, ...options });
   const [nodes, pods, budgets, volumes, longhorn, replicas] = await Promise.all([
     session.nodes(options),
     list('v1', 'pods'),

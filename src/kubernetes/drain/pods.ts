@@ -105,7 +105,7 @@ export function stopsWithNode({ isMirror, controller, phase }: PlacedPod): boole
 }
 
 /** As in Talos' own drain, a pod without a controller is not evicted, since nothing would recreate it. */
-export function mustLeave(pod: PlacedPod): boolean {
+export function needsEviction(pod: PlacedPod): boolean {
   return stopsWithNode(pod) && pod.controller !== undefined;
 }
 

@@ -1,9 +1,9 @@
 /** Predicts the effects and problems of draining a node from the current cluster state. Pure. */
 import { plural } from '../../base/plural.ts';
-import { budgetName, guards, budgetApplies, type Budget } from './budgets.ts';
+import { budgetName, budgetSelectsPod, budgetApplies, type Budget } from './budgets.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
 import { operatorOf, type BudgetOperator } from './operator-budgets.ts';
-import { mustLeave, podName, stopsWithNode, type PlacedPod } from './pods.ts';
+import { needsEviction, podName, stopsWithNode, type PlacedPod } from './pods.ts';
 import type { Requests } from './requests.ts';
 import { barrierFor, barriersOf, barrierText, type Taint } from './taints.ts';
 
@@ -53,15 +53,15 @@ export function previewDrain(
   load: ClusterLoad,
   { without = new Set(), isForGood = false }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
-  const leaving = load.pods.filter((pod) => pod.node === node && mustLeave(pod));
+  const leaving = load.pods.filter((pod) => pod.node === node && needsEviction(pod));
   const homeless = unschedulableElsewhere(node, leaving, load);
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
     ...overlaps(leaving, budgets),
     ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, homeless, load }) ?? []),
-    ...suspendedGuards(leaving, load.budgets, without),
+    ...suspendedOperatorBudgetRemarks(leaving, load.budgets, without),
     ...finalizerRemarks(leaving),
-    ...placeRemarks(leaving, homeless, load, isForGood),
+    ...placementRemarks(leaving, homeless, load, isForGood),
     ...(isForGood ? [] : barrierRemarks(node, homeless, load)),
     ...replicaRemarks(node, leaving, load.pods),
     ...unmanagedRemarks(node, load.pods),
@@ -72,7 +72,7 @@ export function previewDrain(
 
 function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): readonly DrainRemark[] {
   return leaving.flatMap((pod) => {
-    const own = budgets.filter((budget) => guards(budget, pod));
+    const own = budgets.filter((budget) => budgetSelectsPod(budget, pod));
     if (own.length < 2 || !own.some((budget) => budgetApplies(budget, pod))) return [];
     return {
       kind: 'budget',
@@ -83,15 +83,15 @@ function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): re
   });
 }
 
-interface Surroundings {
+interface DrainScope {
   readonly node: string;
   readonly homeless: readonly PlacedPod[];
   readonly load: ClusterLoad;
 }
 
-function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Surroundings): DrainRemark | undefined {
+function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: DrainScope): DrainRemark | undefined {
   const { homeless, load } = around;
-  const asked = leaving.filter((pod) => guards(budget, pod) && budgetApplies(budget, pod));
+  const asked = leaving.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
   if (asked.length === 0) return undefined;
   const name = budgetName(budget);
   const operator = operatorOf(budget.selector?.labels);
@@ -107,7 +107,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Sur
       `Add a replica or change the budget. ${suspend}.`,
     );
   if (budget.allowed === 0) {
-    const ill = load.pods.filter((pod) => guards(budget, pod) && !pod.isReady);
+    const ill = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
     return say(
       `the budget ${name} lets no pod go now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${ill.length === 0 ? '' : `; not ready: ${namesOf(ill)}`}`,
       `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
@@ -126,7 +126,7 @@ function operatorRemark(
   name: string,
   operator: BudgetOperator,
   leaving: readonly PlacedPod[],
-  { node, load: { pods, nodes, replicated = [] } }: Surroundings,
+  { node, load: { pods, nodes, replicated = [] } }: DrainScope,
 ): DrainRemark {
   const open = new Set(nodes.flatMap((other) => (other.isOpen && other.name !== node ? other.name : [])));
   const elsewhere = pods.filter((pod) => pod.isReady && open.has(pod.node ?? ''));
@@ -142,14 +142,15 @@ function operatorRemark(
 }
 
 /** Warns about suspending an operator's budget. The consent is valid, but may come from a script that ignores the budget's purpose. */
-function suspendedGuards(
+function suspendedOperatorBudgetRemarks(
   leaving: readonly PlacedPod[],
   budgets: readonly Budget[],
   without: ReadonlySet<string>,
 ): readonly DrainRemark[] {
   return budgets.flatMap((budget) => {
     const [name, operator] = [budgetName(budget), operatorOf(budget.selector?.labels)];
-    if (operator === undefined || !without.has(name) || !leaving.some((pod) => guards(budget, pod))) return [];
+    if (operator === undefined || !without.has(name) || !leaving.some((pod) => budgetSelectsPod(budget, pod)))
+      return [];
     return {
       kind: 'budget',
       blocks: true,
@@ -223,7 +224,7 @@ function mayRunOn(pod: PlacedPod, node: OpenNode, localClaims: ReadonlyMap<strin
   );
 }
 
-function placeRemarks(
+function placementRemarks(
   leaving: readonly PlacedPod[],
   homeless: readonly PlacedPod[],
   { localClaims }: ClusterLoad,

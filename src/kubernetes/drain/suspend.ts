@@ -13,7 +13,11 @@ const SUSPENDED_BY = RECORDS.suspendedBy.name;
 /** The fields that decide on evictions; the selector stays. */
 const TERMS = ['minAvailable', 'maxUnavailable', 'unhealthyPodEvictionPolicy'] as const;
 
-const placeOf = (place: NamespacedName) => ({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', ...place });
+const budgetAddress = (place: NamespacedName) => ({
+  apiVersion: 'policy/v1',
+  plural: 'poddisruptionbudgets',
+  ...place,
+});
 
 /** Undefined when there is no such budget. */
 export function findBudget(
@@ -21,7 +25,7 @@ export function findBudget(
   place: NamespacedName,
   options: KubernetesCallOptions,
 ): Promise<LiveObject | undefined> {
-  return objects.get(placeOf(place), options);
+  return objects.get(budgetAddress(place), options);
 }
 
 /** An already suspended budget keeps its saved limits. */
@@ -32,7 +36,7 @@ export async function suspendBudget(
   options: KubernetesCallOptions,
 ): Promise<void> {
   const suspended = (budget: LiveObject): ObjectChange | undefined => {
-    if (termsBefore(budget) !== undefined) return undefined;
+    if (savedLimits(budget) !== undefined) return undefined;
     const spec = map(budget, 'spec');
     const terms = Object.fromEntries(TERMS.map((name) => [name, spec[name] ?? null]));
     return {
@@ -40,7 +44,7 @@ export async function suspendBudget(
       spec: { minAvailable: 0, maxUnavailable: null, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
     };
   };
-  await changeObject(objects, placeOf(place), suspended, options);
+  await changeObject(objects, budgetAddress(place), suspended, options);
 }
 
 /** Restores the saved limits. A deletion or edit made in the meantime is respected. */
@@ -50,7 +54,7 @@ export async function resumeBudget(
   options: KubernetesCallOptions,
 ): Promise<void> {
   const resumed = (budget: LiveObject): ObjectChange | undefined => {
-    const terms = termsBefore(budget);
+    const terms = savedLimits(budget);
     if (terms === undefined) return undefined;
     const { minAvailable, maxUnavailable, unhealthyPodEvictionPolicy } = terms;
     const now = map(budget, 'spec');
@@ -60,7 +64,7 @@ export async function resumeBudget(
     };
     return { annotations: { [SUSPENDED]: null, [SUSPENDED_BY]: null }, spec };
   };
-  await changeObject(objects, placeOf(place), resumed, options);
+  await changeObject(objects, budgetAddress(place), resumed, options);
 }
 
 export interface SuspendedBudget extends NamespacedName {
@@ -75,12 +79,12 @@ export async function suspendedBudgets(
   const budgets = await objects.list({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, options);
   return budgets.flatMap((budget) => {
     const { namespace = 'default', name, annotations = {} } = budget.metadata;
-    return termsBefore(budget) === undefined ? [] : { namespace, name, by: annotations[SUSPENDED_BY] ?? 'somebody' };
+    return savedLimits(budget) === undefined ? [] : { namespace, name, by: annotations[SUSPENDED_BY] ?? 'somebody' };
   });
 }
 
 /** The saved limits as a merge patch, in which null removes a key. Undefined if the budget is not suspended. */
-function termsBefore({ metadata }: LiveObject): Readonly<Record<string, unknown>> | undefined {
+function savedLimits({ metadata }: LiveObject): Readonly<Record<string, unknown>> | undefined {
   const saved = text(metadata.annotations ?? {}, SUSPENDED);
   if (saved === undefined) return undefined;
   try {

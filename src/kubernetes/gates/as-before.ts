@@ -1,5 +1,5 @@
 /** Snapshots devices, attached volumes and ready workloads before a node goes down, to check that all of them come back. */
-import { mustLeave, placedPod, type PlacedPod } from '../drain/pods.ts';
+import { needsEviction, placedPod, type PlacedPod } from '../drain/pods.ts';
 import { barrierFor, barriersOf, type Taint } from '../drain/taints.ts';
 import { map, number, text } from '../objects.ts';
 import type { KubernetesCallOptions, KubernetesSession, LiveObject, ObjectServer } from '../port.ts';
@@ -28,7 +28,7 @@ interface BarredPods {
 
 const KINDS = ['deployments', 'statefulsets', 'daemonsets'] as const;
 
-export interface ShapeQuery extends KubernetesCallOptions {
+export interface WorkloadSnapshotQuery extends KubernetesCallOptions {
   readonly node: string;
   /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
   readonly before?: WorkloadSnapshot | undefined;
@@ -36,7 +36,7 @@ export interface ShapeQuery extends KubernetesCallOptions {
 
 export async function readWorkloadSnapshot(
   session: Pick<KubernetesSession, 'nodes' | 'objects'>,
-  { node, before, ...options }: ShapeQuery,
+  { node, before, ...options }: WorkloadSnapshotQuery,
 ): Promise<WorkloadSnapshot> {
   const own =
     before === undefined ? await listPods(session.objects, { fieldSelector: `spec.nodeName=${node}` }, options) : [];
@@ -74,7 +74,7 @@ async function listPods(
 
 function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): ReadonlyMap<string, BarredPods> {
   const barred = new Map<string, BarredPods>();
-  for (const pod of pods.filter(mustLeave)) {
+  for (const pod of pods.filter(needsEviction)) {
     const by = barrierFor(pod, barriers);
     if (by !== undefined) barred.set(podOwnerName(pod), { count: (barred.get(podOwnerName(pod))?.count ?? 0) + 1, by });
   }
@@ -151,7 +151,7 @@ function countOf(workload: LiveObject): readonly [number, number] {
  * Describes what was healthy before and is not now. Ignores anything that was already unhealthy, and takes missing workloads as removed on
  * purpose.
  */
-export function whyWorse(before: WorkloadSnapshot, now: WorkloadSnapshot): string | undefined {
+export function describeRegression(before: WorkloadSnapshot, now: WorkloadSnapshot): string | undefined {
   for (const [name, count] of before.devices) {
     const found = now.devices.get(name) ?? 0;
     if (found < count) return `${name}: ${found} of ${count} as before`;

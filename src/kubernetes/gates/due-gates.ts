@@ -7,7 +7,7 @@ export const COMMANDS_DUE = RECORDS.commandsDue.name;
 /** Appended to the reason of a closed gate. */
 export const WITHOUT_GATES = '(`--confirm skip:gates` does not wait for that)';
 
-const placeOf = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
+const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
 export function noteGates(
   objects: ObjectServer,
@@ -24,7 +24,7 @@ export async function dueCommands(
   name: string,
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
-  const node = await objects.get(placeOf(name), options);
+  const node = await objects.get(nodeAddress(name), options);
   return node?.metadata.annotations?.[COMMANDS_DUE]?.split(',') ?? [];
 }
 
@@ -44,6 +44,6 @@ async function annotate(
   annotations: Readonly<Record<string, string | null>>,
   options: KubernetesCallOptions,
 ): Promise<void> {
-  if ((await objects.get(placeOf(name), options)) === undefined) return;
-  await objects.merge(placeOf(name), { metadata: { annotations } }, options);
+  if ((await objects.get(nodeAddress(name), options)) === undefined) return;
+  await objects.merge(nodeAddress(name), { metadata: { annotations } }, options);
 }

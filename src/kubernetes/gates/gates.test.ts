@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import type { LiveObject } from '../port.ts';
-import { whyWorse, type WorkloadSnapshot } from './as-before.ts';
+import { describeRegression, type WorkloadSnapshot } from './as-before.ts';
 import { whyStorageWaits } from './storage.ts';
 
 const live = (parts: Readonly<Record<string, unknown>>): LiveObject => ({
@@ -72,10 +72,10 @@ test('after a node is back, its GPUs and all workloads are as before; what was i
     attachments: new Map([['pvc-1', web[0] === 2 ? undefined : 'not attached to w-1']]),
   });
 
-  expect(whyWorse(shape(1, [2, 2]), shape(1, [2, 2]))).toBeUndefined();
-  expect(whyWorse(shape(1, [2, 2]), shape(0, [2, 2]))).toBe('nvidia.com/gpu: 0 of 1 as before');
-  expect(whyWorse(shape(1, [2, 2]), shape(1, [1, 2]))).toBe('volume pvc-1 (not attached to w-1)');
-  expect(whyWorse(shape(1, [2, 2]), { ...shape(1, [1, 2]), attachments: new Map() })).toBe(
+  expect(describeRegression(shape(1, [2, 2]), shape(1, [2, 2]))).toBeUndefined();
+  expect(describeRegression(shape(1, [2, 2]), shape(0, [2, 2]))).toBe('nvidia.com/gpu: 0 of 1 as before');
+  expect(describeRegression(shape(1, [2, 2]), shape(1, [1, 2]))).toBe('volume pvc-1 (not attached to w-1)');
+  expect(describeRegression(shape(1, [2, 2]), { ...shape(1, [1, 2]), attachments: new Map() })).toBe(
     'Deployment n/web (1 of 2 ready), Cluster n/db (1 of 2 ready)',
   );
 });

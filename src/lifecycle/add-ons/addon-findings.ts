@@ -8,7 +8,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 
 /** Reports known or possible differences from the file that no step changes. */
-export function stateFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
+export function unresolvedAddonFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
   const { addon, title, adopts, overwrites } = wanted;
   const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};
   return [

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { loadSound, spoiled } from '../../../test/support/cluster-file.ts';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import type { KubernetesNode } from '../../kubernetes/port.ts';
-import { featureGate } from './feature-gate.ts';
+import { findUnmetPrerequisite } from './feature-gate.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
 test('a node that Kubernetes knows by another name is found by its address', async () => {
@@ -18,7 +18,7 @@ test('a node that Kubernetes knows by another name is found by its address', asy
     reach: async () => ({ kind: 'open', reached: { kind: 'secure', address: '10.0.4.111' }, session: {} }),
   } as unknown as StepContext['reach'];
 
-  const missing = await featureGate('proxmox-csi', {
+  const missing = await findUnmetPrerequisite('proxmox-csi', {
     cluster,
     reach,
     signal: new AbortController().signal,

@@ -13,7 +13,7 @@ import { featuresOf } from '../../spec/node-features.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
 /** The condition that is not met yet, with its node; undefined when all are. */
-export async function featureGate(
+export async function findUnmetPrerequisite(
   feature: string,
   { cluster, reach, signal, kubernetes }: Pick<StepContext, 'cluster' | 'reach' | 'signal' | 'kubernetes'>,
 ): Promise<string | undefined> {

@@ -16,7 +16,7 @@ import { heldVip } from '../config/index.ts';
 import { requestConsent, planned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import type { Step } from '../core/step/step.ts';
-import { stateFindings, updateFindings } from './addon-findings.ts';
+import { unresolvedAddonFindings, updateFindings } from './addon-findings.ts';
 import {
   addonState,
   isApplied,
@@ -29,7 +29,7 @@ import {
 } from './addon-state.ts';
 import { gitFindings, isManagedByGitOps, originText } from './cni-from-git.ts';
 import { heldCni } from './held-cni.ts';
-import { otherProduct } from './running-product.ts';
+import { findProductConflict } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
 import { planAddonTest } from './steps/try-addon.ts';
@@ -54,13 +54,15 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const wanted = wantedAddon(draft, recipe, state);
   const path = isCni ? ['network', 'cni'] : recipe.name === 'gitops' ? ['gitops'] : ['features', recipe.name];
   const platform = observation.platform && valueOf(observation.platform);
-  const other = platform && otherProduct({ args: wanted }, platform);
+  const other = platform && findProductConflict({ args: wanted }, platform);
   if (other !== undefined) {
     const rule = isCni ? 'other-cni' : 'other-gitops';
     return [findingAt(cluster, { severity: 'error', rule, ...other }, path)];
   }
   const update = planUpdate(draft, recipe, wanted, state);
-  const findings = [...stateFindings(wanted, state), ...update.findings].map((one) => findingAt(cluster, one, path));
+  const findings = [...unresolvedAddonFindings(wanted, state), ...update.findings].map((one) =>
+    findingAt(cluster, one, path),
+  );
   if (findings.some(({ severity }) => severity === 'error')) return findings;
   const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
   const held = step && heldBack(draft, recipe, state);

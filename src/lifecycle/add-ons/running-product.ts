@@ -9,7 +9,7 @@ export function isNetwork(step: AddonStep): boolean {
 }
 
 /** The product that does the add-on's job in the cluster now, installed by Ichor or not. */
-export function runningFor(step: AddonStep, platform: PlatformObservation): readonly RunningProduct[] {
+export function runningProductsFor(step: AddonStep, platform: PlatformObservation): readonly RunningProduct[] {
   if (isNetwork(step)) return platform.networkAgents;
   return step.args.addon === 'gitops' ? platform.gitOpsTools : [];
 }
@@ -18,12 +18,12 @@ export function runningFor(step: AddonStep, platform: PlatformObservation): read
  * Reports a running product that conflicts with the desired one. Two CNIs on one node break each other, and two GitOps tools undo each other's
  * changes.
  */
-export function otherProduct(
+export function findProductConflict(
   step: AddonStep,
   platform: PlatformObservation,
 ): { readonly message: string; readonly hint: string } | undefined {
   const { addon, product, title } = step.args;
-  const all = runningFor(step, platform);
+  const all = runningProductsFor(step, platform);
   // The file's GitOps tool may have installed the other tool from Git.
   const isShared = !isNetwork(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);

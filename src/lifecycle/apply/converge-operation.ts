@@ -136,7 +136,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
   const { conditions, causes } = await parts.assess(
     { observation, plan },
-    patienceOf(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
+    healthWaitPolicy(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
     signal,
   );
   // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
@@ -172,7 +172,7 @@ const SETTLE_MS = 90_000;
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** A run never waits for an advisory rule. Even a run that does not wait for cluster health waits for its nodes' pods to start. */
-function patienceOf({ progress }: Run, checksMs: number): Patience {
+function healthWaitPolicy({ progress }: Run, checksMs: number): Patience {
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
   return {

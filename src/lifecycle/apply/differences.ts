@@ -1,5 +1,5 @@
 /** Differences on running nodes that no step of the plan changes. */
-import { whyNotChanged, whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
@@ -19,7 +19,7 @@ import {
   unknownChangeConsent,
 } from '../config/index.ts';
 import { confirmText, consentToken } from '../core/consent/consent.ts';
-import { isOnlyPlane } from '../core/step/admissions.ts';
+import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
 import { kindOf, sends } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
@@ -36,13 +36,13 @@ export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): 
       endpoint,
     });
   });
-  return withOneCommand([...draft.differences, ...all]);
+  return mergeConfirmFlags([...draft.differences, ...all]);
 }
 
 const CONFIRM = /(?<=`--confirm )[^`]+(?=`)/;
 
 /** Merges the `--confirm` values of nodes that wait for the same reason, so that one command covers them all. */
-function withOneCommand(differences: readonly NodeDifference[]): readonly NodeDifference[] {
+function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly NodeDifference[] {
   const names = new Map<string, Set<string>>();
   const reasonOf = ({ why }: NodeDifference): string => why.replace(CONFIRM, '');
   for (const difference of differences) {
@@ -83,7 +83,7 @@ function configDifferences(
   const isOfTaints = (difference: ConfigDifference): boolean => isRegistrationOnlyTaint(node?.role, difference);
   const isInert = (difference: ConfigDifference): boolean =>
     difference.isInert === true ||
-    (isOnItsDisk && isOfInstallDisk(difference)) ||
+    (isOnItsDisk && isInstallDiskChange(difference)) ||
     repeatsImage(draft, observed, difference) ||
     (hasItsTaints === true && isOfTaints(difference));
   const inert = left.filter(isInert);
@@ -93,20 +93,20 @@ function configDifferences(
   const unrest = draft.barred.has(observed.node)
     ? 'this node is not changed while the plan reports an error about it'
     : whyNothingChanges(draft, observed.node);
-  const held = whyNotChanged(draft.input.cluster, draft.input.observation, observed.node);
+  const held = whyChangeMustWait(draft.input.cluster, draft.input.observation, observed.node);
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
   const unready = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
     : 'it waits until the node runs';
   const needsWord =
     node !== undefined &&
-    isOnlyPlane(draft.input.cluster, node) &&
+    isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
   const reasons = new Map<string, ConfigDifference[]>();
   for (const difference of others) {
     const why = isOfTaints(difference)
       ? ONLY_REGISTERED
-      : whyLeft(observed.node, difference, { unrest, held, unready, needsWord, endpoint });
+      : whyNotApplied(observed.node, difference, { unrest, held, unready, needsWord, endpoint });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -123,7 +123,7 @@ function configDifferences(
 function whyNothingChanges({ input }: Draft, node: string): string | undefined {
   const [undecided] = undecidedFeatures(input);
   return (
-    whyNotDisrupted(input.cluster, input.observation, node) ??
+    whyDisruptionMustWait(input.cluster, input.observation, node) ??
     (undecided === undefined ? undefined : `the cluster still has ${undecided}, which the file does not name`)
   );
 }
@@ -131,7 +131,7 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
 const WHY_FOUND =
   'the nodes were like this before, and the file does not mention it. They stay so; a node that is reinstalled gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
 
-const MADE_BY_OTHERS =
+const WHY_SET_ON_NODE =
   'it was set on the node, and the file never had it: it stays, unless `ichor apply --prune` removes it';
 
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
@@ -153,7 +153,7 @@ interface ChangeBlockers {
   readonly endpoint: MissingEndpoint | undefined;
 }
 
-function whyLeft(node: string, difference: ConfigDifference, hindrances: ChangeBlockers): string {
+function whyNotApplied(node: string, difference: ConfigDifference, hindrances: ChangeBlockers): string {
   const { unrest, held, unready, needsWord, endpoint } = hindrances;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
@@ -162,9 +162,9 @@ function whyLeft(node: string, difference: ConfigDifference, hindrances: ChangeB
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer: the record of whether it came from the file is stored there. `ichor apply --prune` removes it anyway';
-  if (isSent && change === 'removed' && mayGo !== true) return MADE_BY_OTHERS;
+  if (isSent && change === 'removed' && mayGo !== true) return WHY_SET_ON_NODE;
   if (effect?.kind === 'kubernetes' && !replacesCni(difference) && change === 'removed' && mayGo !== true)
-    return MADE_BY_OTHERS.replace('--prune', '--prune --confirm sync:manifests');
+    return WHY_SET_ON_NODE.replace('--prune', '--prune --confirm sync:manifests');
   if (endpoint?.holds(difference) === true) return endpoint.why;
   switch (effect?.kind) {
     case 'live':
@@ -225,7 +225,7 @@ function whyInert(
   ].join('; ');
 }
 
-function isOfInstallDisk({ document, path }: ConfigDifference): boolean {
+function isInstallDiskChange({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? /^machine\.install\.(disk|diskSelector)\b/.test(path)
     : document === 'UnattendedInstallConfig' && path.startsWith('provisioning.diskSelector');

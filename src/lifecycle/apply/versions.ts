@@ -36,7 +36,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
   // Start no stage if the last one is unreachable, because some stages cannot be undone.
   if (path.stuck?.part === 'kubernetes')
     return {
-      images: stage === undefined ? images : withoutWaiting(input, images),
+      images: stage === undefined ? images : imagesAtCurrentVersion(input, images),
       findings: [stuckFinding(path.stuck.why, lowestControlPlane(input))],
     };
   // Kubelets may be behind although the control planes are not.
@@ -55,7 +55,8 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
     ...upgradeNoteFindings(input, lastTalos),
   ];
   const rest = { ...several, lastTalos, findings, isMoving: path.stages.some(({ part }) => part === 'kubernetes') };
-  if (stage.part === 'kubernetes') return { images: withoutWaiting(input, images), kubernetes: stage.version, ...rest };
+  if (stage.part === 'kubernetes')
+    return { images: imagesAtCurrentVersion(input, images), kubernetes: stage.version, ...rest };
   return { images: imagesAt(input, images, stage), ...rest };
 }
 
@@ -98,7 +99,7 @@ function talosOf(observation: Observation, name: string): string | undefined {
 }
 
 /** Keeps only the images of nodes that need no change of Talos version; the other nodes wait for their stage. */
-function withoutWaiting(
+function imagesAtCurrentVersion(
   { observation }: PlanInput,
   images: ReadonlyMap<string, WantedImage>,
 ): ReadonlyMap<string, WantedImage> {
@@ -115,7 +116,7 @@ function imagesAt(
   images: ReadonlyMap<string, WantedImage>,
   { version, nodes }: VersionStage,
 ): ReadonlyMap<string, WantedImage> {
-  const settled = withoutWaiting(input, images);
+  const settled = imagesAtCurrentVersion(input, images);
   return new Map(
     input.cluster.nodes.flatMap((node): readonly (readonly [string, WantedImage])[] => {
       const last = images.get(node.name);

@@ -3,7 +3,7 @@
  * can install the new one, but rejects newer config documents, and only when the config is sent.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, tablesOf } from '../../catalog/versions.ts';
+import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, releaseWithTables } from '../../catalog/versions.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
@@ -75,7 +75,7 @@ function kindsIn(config: string): readonly string[] {
 export function unknownKinds(written: readonly string[], talos: string): readonly string[] {
   if (isNewerThanCatalogue(talos)) return [];
   // For a Talos older than the catalogue, use the oldest table: a kind missing there is missing in older versions too.
-  const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? tablesOf(talos) : OLDEST).minor);
+  const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? releaseWithTables(talos) : OLDEST).minor);
   // A later patch release may add a kind, but not one that came with a later minor.
   const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);
   return [...new Set(written)].filter((kind) => !kinds.has(kind) && !mayBeNew(kind));

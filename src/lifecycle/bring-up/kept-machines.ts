@@ -4,7 +4,7 @@
  */
 import { plural } from '../../base/plural.ts';
 import {
-  earlierCluster,
+  previousClusterJoinTime,
   hiddenEtcdText,
   earlierClusterText,
   isConfigured,
@@ -26,7 +26,7 @@ export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation):
   if (node.role !== 'worker' || !isConfigured(observed)) return false;
   const isBornAnew = draft.steps.some(({ kind }) => kind === 'bootstrap-etcd');
   const hasJoined = valueOf(observed.facts.kubelet)?.joinedAt != null;
-  return (isBornAnew && hasJoined) || earlierCluster(observed) !== undefined;
+  return (isBornAnew && hasJoined) || previousClusterJoinTime(observed) !== undefined;
 }
 
 /** Warns that the plan creates an empty cluster. That may be a deliberate rebuild, but replacing the only control plane looks the same. */

@@ -18,7 +18,7 @@ import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -176,8 +176,8 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
         ...remark,
         severity: isChanging ? 'error' : 'warning',
         hint:
-          remark.hint === WITHOUT_PRIMARY
-            ? WITHOUT_PRIMARY
+          remark.hint === PRIMARY_LINK_DELETED_HINT
+            ? PRIMARY_LINK_DELETED_HINT
             : 'These settings have no effect. Correct the MAC or the name.',
       }),
     );

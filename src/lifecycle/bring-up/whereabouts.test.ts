@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AwayPhase } from '../../observe/facts/observation.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
-import { awaitFirstAnswer, awaitReturn } from './whereabouts.ts';
+import { pendingFirstAnswer, pendingReturn } from './whereabouts.ts';
 
 const UP = true;
 const SILENT = false;
@@ -10,7 +10,7 @@ const SILENT = false;
 function waitFor(...phases: readonly (readonly [boolean, number])[]): string {
   const away = phases.map(([isUp, secondsAgo]): AwayPhase => ({ isUp, since: -secondsAgo * 1000 }));
   const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
-  const wait = awaitReturn('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 0);
+  const wait = pendingReturn('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 0);
   return wait.waitingFor;
 }
 
@@ -79,7 +79,7 @@ test.each<[string, readonly AwayPhase[], RegExp, number?]>([
 ])('a machine that this run has not met %s', (_, away, waitingFor, patienceMs) => {
   const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
 
-  const wait = awaitFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 200_000);
+  const wait = pendingFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 200_000);
 
   expect(wait.waitingFor).toMatch(waitingFor);
   expect(wait.patienceMs).toBe(patienceMs);

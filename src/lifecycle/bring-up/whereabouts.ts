@@ -17,7 +17,7 @@ const START_MS = 3 * 60_000;
 type Wait = Judgement & { readonly kind: 'pending' };
 
 /** `installs` is false if the machine is installed already or is a container. */
-export function awaitReturn(node: string, observed: NodeObservation | undefined, now: number, installs = true): Wait {
+export function pendingReturn(node: string, observed: NodeObservation | undefined, now: number, installs = true): Wait {
   const reached = observed?.reached;
   const away = reached?.kind === 'unreachable' ? (reached.away ?? []) : [];
   const why = reached !== undefined && 'why' in reached ? reached.why : 'not observed yet';
@@ -66,7 +66,7 @@ export function awaitReturn(node: string, observed: NodeObservation | undefined,
 const SILENCE_MS = 15 * 60_000;
 
 /** Describes the wait for a machine that this run has not reached yet. An earlier run may have configured it. */
-export function awaitFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
+export function pendingFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
   const reached = observed?.reached;
   const { away = [], why = 'not observed yet', hint } = reached?.kind === 'unreachable' ? reached : {};
   const last = away.at(-1);
@@ -80,7 +80,7 @@ export function awaitFirstAnswer(node: string, observed: NodeObservation | undef
       `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
       'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
     );
-  if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return awaitReturn(node, observed, now);
+  if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return pendingReturn(node, observed, now);
   return {
     ...waitFor(
       `${node} to answer (${why})`,

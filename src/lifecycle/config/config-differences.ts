@@ -3,7 +3,7 @@ import { valueOf, type ConfigObservation, type NodeObservation } from '../../obs
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isImageRelated } from './steps/match-image.ts';
-import { takesChanges } from '../core/step/repairs.ts';
+import { acceptsConfigChanges } from '../core/step/repairs.ts';
 
 /** `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText({ document, path, change, from, to }: ConfigDifference): string {
@@ -53,7 +53,7 @@ export function isRegistrationOnlyTaint(
 
 export function networkChanges(observed: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
-  if (config === undefined || !takesChanges(observed)) return [];
+  if (config === undefined || !acceptsConfigChanges(observed)) return [];
   return config.differences.filter(
     (difference) => difference.effect?.kind === 'network' && isSendable(difference, config),
   );

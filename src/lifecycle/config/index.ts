@@ -25,9 +25,15 @@ export {
   withPlannedChanges,
 } from './steps/change-config.ts';
 export { isImageRelated, neededNames, planImageMatches } from './steps/match-image.ts';
-export { admit, changesWithReboot, offersReboot, planConfigReboots, storeForBoot } from './steps/reboot-for-config.ts';
+export {
+  admit,
+  changesWithReboot,
+  requestRebootConsent,
+  planConfigReboots,
+  storeForBoot,
+} from './steps/reboot-for-config.ts';
 export { planManifestRestore } from './steps/restore-manifests.ts';
-export { offersManifests, syncManifests } from './steps/sync-manifests.ts';
+export { requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
 export { planUnstaging } from './steps/unstage-config.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';

@@ -9,7 +9,7 @@ import { withReleasedVip } from '../../observe/machine-config/release-vip.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { hasKubeVip } from '../../spec/vip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
-import { isInTryMode, readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { openNode, type OpenNode } from '../core/step/change-node.ts';
 import { deleteKubeVipPod } from './end-kube-vip.ts';
@@ -68,7 +68,7 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
 /** Ends a VIP release that is still in try mode because a response was lost. */
 export async function endRelease({ session, options }: OpenNode, { cluster }: StepContext): Promise<void> {
   const { vip } = cluster.network;
-  const held = vip === undefined ? undefined : await readHeldConfigs(session, options);
+  const held = vip === undefined ? undefined : await readActiveAndStoredConfigs(session, options);
   if (vip === undefined || held?.persistent === undefined || !isInTryMode(held)) return;
   if (withReleasedVip(held.persistent.text, vip) === held.active.text)
     await session.applyConfiguration({ config: held.persistent.text, mode: 'no-reboot' }, options);

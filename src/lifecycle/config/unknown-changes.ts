@@ -4,7 +4,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Consent } from '../core/consent/consent.ts';
 import { isSendable } from './config-differences.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
-import { takesChanges } from '../core/step/repairs.ts';
+import { acceptsConfigChanges } from '../core/step/repairs.ts';
 
 /** One consent covers a document kind, or a field of the first document, on all nodes. */
 export function unknownChangeConsent({ document, path }: ConfigDifference): Consent {
@@ -20,7 +20,7 @@ export function consentedUnknownChanges(
   mayTry: () => boolean,
 ): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
-  if (config === undefined || !takesChanges(observed)) return [];
+  if (config === undefined || !acceptsConfigChanges(observed)) return [];
   return config.differences.filter(({ awaitsUpgrade, ...difference }) => {
     if (difference.effect?.kind !== 'unknown' || !isSendable(difference, config)) return false;
     const isAllowed = requestConsent(draft, unknownChangeConsent(difference));

@@ -1,6 +1,6 @@
 /** Finds blockers of a Kubernetes upgrade: removed arguments and APIs, and kubelets that are too old or unreachable. */
 import { shellWord } from '../../base/shell-word.ts';
-import { imageVersion, KUBELET_SKEW, removedFrom } from '../../catalog/kubernetes-upgrade.ts';
+import { imageVersion, KUBELET_SKEW, removedSettings } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
@@ -33,7 +33,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
     ...absentNodes(input, version),
     ...oldProxy(observation, version),
     ...due.flatMap(({ node, seen: { name, flags } }) => {
-      const removed = flags === undefined ? [] : removedFrom(flags, version);
+      const removed = flags === undefined ? [] : removedSettings(flags, version);
       if (removed.length === 0) return [];
       return [
         obstacle(

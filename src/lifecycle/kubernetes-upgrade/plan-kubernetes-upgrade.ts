@@ -2,21 +2,21 @@
  * Plans a Kubernetes upgrade in the order of `talosctl upgrade-k8s`: image pulls, API servers, controller managers, schedulers, then kubelets,
  * one node at a time. Upgraded components get no step, so any run resumes the previous one.
  */
-import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
-import { whyNotChanged, whyNotUp } from '../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyNotUp } from '../../observe/facts/holds.ts';
 import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
 import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
-import { isImageOf, kubernetesImages, type ImagePart } from '../../observe/machine-config/kubernetes-images.ts';
+import { isImageOf, kubernetesImages, type ImageComponent } from '../../observe/machine-config/kubernetes-images.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { changeConfig, offersManifests, syncManifests } from '../config/index.ts';
+import { changeConfig, requestManifestSyncConsent, syncManifests } from '../config/index.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
@@ -24,7 +24,7 @@ import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
 import { pullKubernetes } from './steps/pull-kubernetes.ts';
 import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 
-export const COMPONENT_ORDER: readonly ImagePart[] = [
+export const COMPONENT_ORDER: readonly ImageComponent[] = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
@@ -38,7 +38,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   if (whyNotUp(cluster, observation) !== undefined) return [];
   const due = componentsToUpgrade(draft, version);
   // Postpone the whole upgrade: a partial one could leave API servers on two versions for days.
-  if (due.some(({ node }) => whyNotChanged(cluster, observation, node.name) !== undefined)) return [];
+  if (due.some(({ node }) => whyChangeMustWait(cluster, observation, node.name) !== undefined)) return [];
   const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const isSynced = manifests.every(
     ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,
@@ -112,7 +112,7 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
   const changes = changeConfig.among(draft.steps);
   const isBehind = looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (!isDue && !isBehind && !changes.some(({ args }) => args.changesManifests === true)) return [];
-  offersManifests(draft);
+  requestManifestSyncConsent(draft);
   planManifests(
     draft,
     '',
@@ -160,7 +160,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
 function updated(manifests: readonly ManifestStatus[], version?: string): readonly Finding[] {
   const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
     const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
-    const next = isProxy ? imageAt(wantedImage, version) : wantedImage;
+    const next = isProxy ? retagImage(wantedImage, version) : wantedImage;
     if (state !== 'behind' && (state !== 'same' || !isProxy || next === image)) return [];
     return image === undefined || next === image ? object : `${object} (${image} → ${next})`;
   });
@@ -211,7 +211,7 @@ function keptImage(image: string | undefined, wanted: string | undefined): strin
 }
 
 interface ComponentUpgrade {
-  readonly name: ImagePart;
+  readonly name: ImageComponent;
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly image: string;
@@ -253,7 +253,7 @@ function componentsToUpgrade(draft: Draft, version: string): readonly ComponentU
 /** The file's image, retagged to `version` in an intermediate stage. */
 function stageImage(last: string, version: string): string {
   const wanted = imageVersion(last);
-  return wanted === undefined || compareVersions(wanted, version) <= 0 ? last : imageAt(last, version);
+  return wanted === undefined || compareVersions(wanted, version) <= 0 ? last : retagImage(last, version);
 }
 
 function isNewer(from: string, version: string): boolean {

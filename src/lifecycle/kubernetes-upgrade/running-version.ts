@@ -1,7 +1,7 @@
 /** The Kubernetes version that the control planes run. */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-parts.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';
@@ -21,7 +21,7 @@ export function lowestControlPlane({
     const facts = nodeIn(observation, name)?.facts;
     const parts = facts === undefined ? undefined : valueOf(facts.kubernetesParts);
     return (parts ?? [])
-      .filter((part) => STATIC_PARTS.some((own) => own === part.name))
+      .filter((part) => STATIC_POD_COMPONENTS.some((own) => own === part.name))
       .flatMap(({ runningImage = '' }) => imageVersion(runningImage) ?? []);
   });
   return versions.toSorted(compareVersions)[0];

@@ -3,7 +3,7 @@
  * lists the changes needed outside the cluster.
  */
 import { shellWord } from '../../base/shell-word.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { isEndpointChange, isIssuerChange } from '../../observe/facts/new-endpoint.ts';
 import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../observe/facts/node-moves.ts';
@@ -73,7 +73,7 @@ function moveBlocker(
         : `Write a free address into the file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }
-  const unrest = whyNotDisrupted(cluster, observation, node.name);
+  const unrest = whyDisruptionMustWait(cluster, observation, node.name);
   if (unrest !== undefined)
     return findingAboutNode(node, {
       ...byRule('renumbered'),

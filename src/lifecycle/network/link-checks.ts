@@ -8,7 +8,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { primaryLink } from '../../spec/lint/node-network.ts';
-import { WITHOUT_PRIMARY } from '../../spec/lint/overridden-network.ts';
+import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
@@ -71,7 +71,7 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
     }
     case 'name': {
       if (selector.name === PRIMARY_ALIAS)
-        return [{ ...missing(node, link, physical, 'error'), hint: WITHOUT_PRIMARY }];
+        return [{ ...missing(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
       const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));
       if (found !== undefined) return down(owner, found);
       const isLost = owner.isPrimary && !mayGetName(node, selector.name, physical);

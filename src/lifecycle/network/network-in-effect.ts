@@ -4,7 +4,7 @@
  */
 import { canonicalIp } from '../../spec/ip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
-import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import type { ActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -14,7 +14,7 @@ import type { OpenNode } from '../core/step/change-node.ts';
 /** Describes the addresses and routes that the tried config adds but the node lacks. */
 export async function missingAddressesAndRoutes(
   { session, options }: OpenNode,
-  held: HeldConfigs,
+  held: ActiveAndStoredConfigs,
 ): Promise<readonly string[]> {
   const before = addressesAndRoutes(held.persistent?.text ?? held.active.text);
   // Include addresses and routes that moved to another link, which may not exist.

@@ -3,7 +3,7 @@ import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { readMetaNetwork, summaryOf } from '../../observe/facts/meta-network.ts';
-import { platformHolding } from '../../observe/facts/node-moves.ts';
+import { platformAddressSource } from '../../observe/facts/node-moves.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { plannedVm } from '../../providers/proxmox/guard.ts';
 import { metaNetworkText, NETWORK_KEY } from '../../spec/first-boot-network.ts';
@@ -26,9 +26,9 @@ export async function dropPlatformAddress(
       hint: `The node also keeps the address ${from}. Fix the route to ${to}, or write ${from} into the file again.`,
     });
   const machine = valueOf(seen.facts.virtualMachine);
-  if (platformHolding(seen, from) === 'cloud-init' && machine?.kind === 'there')
+  if (platformAddressSource(seen, from) === 'cloud-init' && machine?.kind === 'there')
     return restartWithChanges(node.name, { ...plannedVm(machine), keys: ['address'] }, context);
-  const text = await movedText(from, node, context);
+  const text = await movedMetaNetworkText(from, node, context);
   await (text === undefined
     ? node.session.metaDelete(NETWORK_KEY, node.options)
     : node.session.metaWrite(NETWORK_KEY, text, node.options));
@@ -42,7 +42,7 @@ const metaDocument = z.looseObject({ addresses: entries, routes: entries });
  * The new META network document: the file's, or else the node's with the address and gateway updated. Undefined if the node no longer has a
  * static address.
  */
-async function movedText(
+async function movedMetaNetworkText(
   from: string,
   { name, session, options }: OpenNode,
   context: StepContext,

@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import { isMap, isScalar, isSeq, parseAllDocuments, visit } from 'yaml';
 import { canonicalIp } from '../../spec/ip.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
-import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import type { ActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { routeKind } from '../../talos-api/resources/network.ts';
 import { gatewaysAndResolvers } from '../../observe/probes/network-tests.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
@@ -16,7 +16,7 @@ const DEFAULT_METRIC = 1024;
 /** Returns the tried config with a lower metric for each new gateway that a platform route blocks; undefined if none is blocked. */
 export async function withGatewaysPreferred(
   { session, options }: OpenNode,
-  { active, persistent = active }: HeldConfigs,
+  { active, persistent = active }: ActiveAndStoredConfigs,
 ): Promise<string | undefined> {
   const [before = [], wanted = []] = [persistent, active].map(({ text }) =>
     gatewaysAndResolvers(text).gateways.map(canonicalIp),

@@ -11,7 +11,11 @@ import { settingDifferences } from '../../observe/machine-config/diff.ts';
 import { testOutboundNetwork } from '../../observe/probes/network-tests.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { isInTryMode, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import {
+  isInTryMode,
+  readActiveAndStoredConfigs,
+  type ActiveAndStoredConfigs,
+} from '../../talos-api/resources/machine-config.ts';
 import { openNode, specOf, type OpenNode } from '../core/step/change-node.ts';
 import { missingAddressesAndRoutes } from './network-in-effect.ts';
 import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
@@ -48,10 +52,10 @@ interface Goal {
 async function openTrial(
   name: string,
   context: StepContext,
-): Promise<{ node: OpenNode; held: HeldConfigs | undefined } | undefined> {
+): Promise<{ node: OpenNode; held: ActiveAndStoredConfigs | undefined } | undefined> {
   context.reach.release(name);
   const node = await openNode(name, context);
-  return node && { node, held: await readHeldConfigs(node.session, node.options) };
+  return node && { node, held: await readActiveAndStoredConfigs(node.session, node.options) };
 }
 
 const PAUSE_MS = 3_000;
@@ -87,7 +91,7 @@ function ignoreConnectionLoss(reason: unknown): undefined {
 
 async function keepIfWorking(
   node: OpenNode,
-  held: HeldConfigs,
+  held: ActiveAndStoredConfigs,
   { config, nodeName }: Goal,
   context: StepContext,
 ): Promise<ActionOutcome> {
@@ -108,10 +112,10 @@ async function keepIfWorking(
   for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
   if (await closesApiServer(name, held, context))
     return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
-  if (nodeName !== undefined && !(await hasReported(nodeName, held.active.updatedMs, context)))
+  if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, held.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
   // The node may have reverted during the tests. If so, do not reapply the config.
-  if ((await readHeldConfigs(session, options))?.active.version !== held.active.version)
+  if ((await readActiveAndStoredConfigs(session, options))?.active.version !== held.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
   await session.applyConfiguration({ config, mode: 'no-reboot' }, options);
@@ -121,7 +125,7 @@ async function keepIfWorking(
 /** Returns the formerly static address if DHCP has not assigned it. Keeping the config would then move the node without consent. */
 async function lostReservation(
   { name, session, options }: OpenNode,
-  { persistent }: HeldConfigs,
+  { persistent }: ActiveAndStoredConfigs,
   context: StepContext,
 ): Promise<string | undefined> {
   const { address } = specOf(context, name);
@@ -133,7 +137,7 @@ async function lostReservation(
 /** True if a firewall change blocks new connections to the API server. Kubelets and this run would not notice, since theirs stay open. */
 async function closesApiServer(
   name: string,
-  { active, persistent }: HeldConfigs,
+  { active, persistent }: ActiveAndStoredConfigs,
   context: StepContext,
 ): Promise<boolean> {
   const reached = nodeIn(context.observation, name)?.reached;
@@ -148,7 +152,11 @@ async function closesApiServer(
  * True if the kubelet has renewed its Lease after `since`. It renews every 10 s, whereas a Node stays Ready for 40 s after losing contact.
  * Both timestamps come from the node's clock.
  */
-async function hasReported(nodeName: string, since: number, { kubernetes, signal }: StepContext): Promise<boolean> {
+async function hasKubeletRenewedLease(
+  nodeName: string,
+  since: number,
+  { kubernetes, signal }: StepContext,
+): Promise<boolean> {
   const place = { namespace: 'kube-node-lease', name: nodeName };
   const lease = await kubernetes?.()
     ?.lease(place, { signal })

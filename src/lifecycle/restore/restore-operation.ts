@@ -3,7 +3,7 @@
  * interrupted restore starts it from the beginning.
  */
 import {
-  requireWhole,
+  requireIntactDatabase,
   type DatabaseFile,
   type StoredDatabase,
   type WholeDatabase,
@@ -42,7 +42,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     stoppedHint:
       'Run the same command again: it starts the restore anew. Do not run `ichor apply` first, which may start an empty cluster.',
     read: async (parts, input, signal) => ({
-      look: await requireWhole(snapshot),
+      look: await requireIntactDatabase(snapshot),
       planes: await readControlPlanes(parts, input, signal),
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: false }),

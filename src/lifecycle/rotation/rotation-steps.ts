@@ -4,7 +4,7 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
-import { STATIC_PARTS } from '../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-parts.ts';
 import { valueOf, type HeldSecret } from '../../observe/facts/observation.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { isAtLeast, type Stage } from '../../observe/machine-config/secret-stages.ts';
@@ -275,7 +275,7 @@ function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item,
       const restarts = [
         ...(names.some((name) => KUBELET_SECRETS.has(name)) ? ['kubelet'] : []),
         ...(node.spec.role === 'controlplane' && names.some((name) => KUBERNETES_SECRETS.has(name))
-          ? STATIC_PARTS
+          ? STATIC_POD_COMPONENTS
           : []),
       ];
       sendSecrets.add(plan.draft, {

@@ -7,7 +7,7 @@ import { upgrade } from './steps/upgrade.ts';
 export { olderMemberFindings } from './etcd-obstacles.ts';
 export { etcdRollbackFindings } from './etcd-way-back.ts';
 export { planUpgrades } from './plan-upgrades.ts';
-export { bootingImage } from './record-installer.ts';
+export { withInstallerRecorded } from './record-installer.ts';
 export { recordInstallers } from './record-installers.ts';
 export { keepDrained } from './resumed-upgrade.ts';
 export { rollbackFindings } from './rollback.ts';

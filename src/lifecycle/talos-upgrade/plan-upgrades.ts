@@ -8,7 +8,7 @@ import type { CatalogFinding } from '../../catalog/finding.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
 import { isFactoryImage, type ImageDrift, type WantedImage } from '../../images/drift.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { neededFiles } from '../../observe/machine-config/image-needs.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -22,7 +22,7 @@ import {
   driftDifferences,
   neededNames,
   nodeImageDrift,
-  offersReboot,
+  requestRebootConsent,
 } from '../config/index.ts';
 import { violationsOfStart, quorumLossWithout } from '../core/plan/invariants.ts';
 import { configOf, factDigests, wasPlanned, type Draft } from '../core/step/draft.ts';
@@ -49,7 +49,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const reported = nodeImageDrift(observed, wanted);
     const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
     findings.push(...imageFindings(node, observed, wanted));
-    if (found.kind !== 'differs' || mayGoBackByItself(draft, observed, wanted)) continue;
+    if (found.kind !== 'differs' || mayRollBackAutomatically(draft, observed, wanted)) continue;
     findings.push(
       ...lostExtensions(node, found.drift),
       ...overlayFindings(node, observed, wanted),
@@ -67,7 +67,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const why =
       refusals.length > 0
         ? refusalText(refusals)
-        : (whyNotDisrupted(cluster, observation, node.name) ?? quorumBlocker(draft, node));
+        : (whyDisruptionMustWait(cluster, observation, node.name) ?? quorumBlocker(draft, node));
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(...bootServerFindings(node, wanted));
@@ -80,7 +80,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
 }
 
 /** True if a failed first boot may still revert the node to its older version. The next round then decides whether a downgrade is needed. */
-function mayGoBackByItself(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): boolean {
+function mayRollBackAutomatically(draft: Draft, { node, facts }: NodeObservation, { talos }: WantedImage): boolean {
   return wasPlanned(draft, `keep-upgrade/${node}`) && compareVersions(talos, valueOf(facts.talos) ?? talos) < 0;
 }
 
@@ -168,7 +168,7 @@ function upgradeArgs(
 ): UpgradeStep['args'] {
   // Config changes that need a reboot share the upgrade's reboot.
   const due = changesWithReboot(observed);
-  const changes = due.length > 0 && offersReboot(draft, node.name, due) ? due : [];
+  const changes = due.length > 0 && requestRebootConsent(draft, node.name, due) ? due : [];
   return {
     installer: wanted.installer,
     talos: wanted.talos,

@@ -26,7 +26,7 @@ export async function recordInstaller(
  * Records the node's next image, then makes the call that boots it, since the Kubernetes API may go down with the node. The record is reverted
  * if the call is refused or fails.
  */
-export async function bootingImage<T>(
+export async function withInstallerRecorded<T>(
   context: Context,
   name: string,
   next: InstallerRecord,

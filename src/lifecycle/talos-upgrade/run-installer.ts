@@ -12,7 +12,7 @@ import { readLastInstaller, type LastInstaller } from '../../observe/facts/insta
 /** The on-disk image store, so that the installer stays available if the drain stops an in-cluster registry. */
 const STORE = 'system';
 const REASON_LINES = 3;
-const NO_WAY_BACK =
+const NO_ROLLBACK_HINT =
   'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
 
@@ -35,7 +35,7 @@ export async function pullInstaller({ name, session, options }: OpenNode, instal
  * Whether the node's next boot starts this image already. Throws `in-progress` while an installer runs, such as that of a killed run, and
  * `refused` when another image waits for the next boot.
  */
-export async function isWritten(node: OpenNode, image: string): Promise<boolean> {
+export async function isInstalledForNextBoot(node: OpenNode, image: string): Promise<boolean> {
   const last = await readEndedInstaller(node);
   if (last?.isWritten !== true) return false;
   if (last.image === image) return true;
@@ -60,7 +60,7 @@ export async function runInstaller({ name, session, options }: OpenNode, image: 
   if (code === undefined) throw new IchorError('unreachable', `the installer on ${name} sent no exit code`);
   if (code !== 0)
     throw new IchorError('failed', `the installer on ${name} failed with exit code ${code}${lastLines(output)}`, {
-      hint: `${name} was not rebooted, and runs as before. ${output.includes('pre-flight checks failed') ? '' : NO_WAY_BACK}No other node is upgraded. Correct the cause, then run this again.`,
+      hint: `${name} was not rebooted, and runs as before. ${output.includes('pre-flight checks failed') ? '' : NO_ROLLBACK_HINT}No other node is upgraded. Correct the cause, then run this again.`,
     });
 }
 

@@ -1,6 +1,6 @@
 /** Selects the release notes along the upgrade path that affect this cluster, based on each node's running state and config. */
 import { optional } from '../../base/record.ts';
-import { upgradeNotes, type Subject } from '../../catalog/changes.ts';
+import { upgradeNotes, type NodeTrait } from '../../catalog/changes.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isBeyondTables, isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
@@ -25,7 +25,7 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
     // An extension's notes apply only if the node has it both before and after the upgrade.
     const kept = images?.get(node.name)?.extensions?.map(shortName);
     const extensions = (valueOf(facts.extensions) ?? []).filter((name) => kept?.includes(name) !== false);
-    const has = (subject: Subject): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
+    const has = (subject: NodeTrait): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
     for (const { version, severity, text, before } of upgradeNotes(runs, end, {
       extensions,
       hardware: node.hardware,
@@ -72,7 +72,7 @@ function onPlanes(test: Test): Test {
   return (one) => one.node.role === 'controlplane' && test(one);
 }
 
-const SUBJECTS: Readonly<Record<Subject, Test>> = {
+const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
   'etcd-of-talos': onPlanes(({ config }) => config.etcd.image === undefined),
   'etcd-from-mirror': onPlanes(
     ({ config: { etcd, registries } }) =>

@@ -51,7 +51,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
   const losesEtcd = work.endsCluster !== true && target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
   const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);
-  const mayEndEtcd = losesEtcd && !endsEtcd && isWithoutMajority(draft, seen);
+  const mayEndEtcd = losesEtcd && !endsEtcd && lacksQuorum(draft, seen);
   const losesConfig = target.systemDisk || target.lostVolumes.includes('STATE');
   const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
   const rebootMs = node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual;
@@ -111,7 +111,7 @@ const LAST_COPY =
   'its etcd data, which may be the last copy of all Kubernetes data (etcd has no quorum; `ichor backup` and `ichor restore` start it again)';
 
 /** True if the node has etcd data and no healthy voter is observed. */
-function isWithoutMajority({ input }: Draft, seen: NodeObservation): boolean {
+function lacksQuorum({ input }: Draft, seen: NodeObservation): boolean {
   return hasEtcd(seen) && !input.observation.nodes.some(isVoter);
 }
 
@@ -150,7 +150,7 @@ function hasOnlyCopy({ inventory: { etcd } }: Draft, { node }: NodeObservation):
 function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boolean): void {
   const { input } = draft;
   const etcd = valueOf(seen.facts.etcd);
-  if (etcd?.kind === 'silent' && isWithoutMajority(draft, seen))
+  if (etcd?.kind === 'silent' && lacksQuorum(draft, seen))
     throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no quorum`, {
       hint: `Nothing was changed. Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
     });

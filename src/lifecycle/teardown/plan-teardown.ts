@@ -57,7 +57,7 @@ export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): 
 }
 
 /** The targets of the reset. Since Talos 1.14, etcd, the kubelet, images and logs can have their own partitions. */
-export function partsToWipe(node: NodeSpec, { facts }: NodeObservation, { wholeDisk }: Teardown): readonly string[] {
+export function wipeTargets(node: NodeSpec, { facts }: NodeObservation, { wholeDisk }: Teardown): readonly string[] {
   if (wholeDisk && !isContainer(node)) return ['system-disk'];
   const own = (valueOf(facts.volumes) ?? []).flatMap(({ id, partition, phase }) =>
     SYSTEM_VOLUMES.includes(id) && partition !== undefined && phase !== 'undeclared' ? id : [],
@@ -101,7 +101,7 @@ export function isForgotten(draft: Draft, node: string): boolean {
  * Plans the wait for a machine in an unknown state, powering it on if needed. The next round plans the wipe, but consent is required now.
  * `otherwise` is a hint on how to continue without the machine.
  */
-export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwise: string): void {
+export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teardown, otherwise: string): void {
   const { isRebuilt, off, wholeDisk } = work;
   const { name } = node;
   const { seen } = draft.inventory.binding(name);
@@ -133,10 +133,10 @@ export function planSilent(draft: Draft, node: NodeSpec, work: Teardown, otherwi
 export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): void {
   const binding = draft.inventory.binding(node.name);
   if (binding.seen.reached.kind !== 'unreachable' || whyNoNetworkWipe(binding, node) !== undefined)
-    return planSilent(draft, node, work, '');
+    return planUnreachableMachine(draft, node, work, '');
   if (isForgotten(draft, node.name)) return planNetworkWipe(draft, node.name);
   const otherwise = `If the machine is dead, start \`ichor serve netboot\` and add ${confirmText([`forget:${node.name}`])}: Ichor then wipes it from the network.`;
-  return planSilent(draft, node, work, otherwise);
+  return planUnreachableMachine(draft, node, work, otherwise);
 }
 
 /** Calls `add`, makes the new steps depend on all earlier ones, and merges `args` into their arguments. */

@@ -1,7 +1,7 @@
 /** Removes the rebuild marks from the nodes. Without marks, the next `ichor rebuild` starts over and wipes them. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
-import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../../observe/machine-config/rebuild-mark.ts';
 import { openNode } from '../core/step/change-node.ts';
@@ -88,7 +88,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
 /** Returns true if the node has no mark. Otherwise removes the mark, preserving any staged config, and returns false. */
 async function isWithoutMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
   const node = await openNode(name, { reach, signal });
-  const held = node && (await readHeldConfigs(node.session, node.options));
+  const held = node && (await readActiveAndStoredConfigs(node.session, node.options));
   if (node === undefined || held === undefined) throw new IchorError('unreachable', 'it does not answer');
   const [active, stored] = [held.active.text, held.persistent?.text ?? held.active.text];
   if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;

@@ -1,5 +1,5 @@
 /** Resolves what a reset wipes: the targets that the user names, and everything that Talos wipes along with them. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { hasIdentity } from '../../images/disks/identity.ts';
 import {
@@ -118,7 +118,7 @@ function fullPath(name: string): string {
 }
 
 function diskText({ devPath, model, sizeBytes, foreign = [], contents, isUnread }: ObservedDisk): string {
-  const size = bothUnits(BigInt(sizeBytes));
+  const size = decimalAndBinarySize(BigInt(sizeBytes));
   const found = [...new Set([...foreign, ...contents])];
   const on = isUnread === true ? 'content unknown' : found.length === 0 ? 'nothing on it' : `with ${found.join(', ')}`;
   return `${devPath} (${[model, size].filter((part) => part !== undefined).join(', ')}): ${on}`;

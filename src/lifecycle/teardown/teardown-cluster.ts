@@ -21,8 +21,8 @@ import { planReset } from './plan-reset.ts';
 import {
   afterAll,
   isForgotten,
-  partsToWipe,
-  planSilent,
+  wipeTargets,
+  planUnreachableMachine,
   checkReachableAfterWipe,
   stateOf,
   type Teardown,
@@ -51,7 +51,7 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   );
   draft.findings.push(...left.map(notWiped));
   for (const node of unseen.filter((one) => !left.includes(one)))
-    planSilent(draft, node, work, otherwiseText(node, work));
+    planUnreachableMachine(draft, node, work, otherwiseText(node, work));
   const used = nodes.filter((node) => states.get(node) === 'used');
   const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
   if (draft.steps.length + used.length + halfWiped.length > 0) {
@@ -109,7 +109,7 @@ function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { seen } = draft.inventory.target(node.name);
   planReset(draft, {
     node: node.name,
-    what: partsToWipe(node, seen, work),
+    what: wipeTargets(node, seen, work),
     graceful: false,
     off: work.off,
     mustAnswer: true,
@@ -123,7 +123,7 @@ function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teard
   const { name } = node;
   const binding = draft.inventory.binding(name);
   if (!isTarget(binding) || !enablesKubeSpan(configOf(draft, name))) return planVmWipe(draft, node, machine, work);
-  const what = partsToWipe(node, binding.seen, { ...work, wholeDisk: false });
+  const what = wipeTargets(node, binding.seen, { ...work, wholeDisk: false });
   // Do not power off a VM under Proxmox HA, which would start it again.
   planReset(draft, {
     node: name,

@@ -13,9 +13,9 @@ import { planReset } from './plan-reset.ts';
 import {
   afterAll,
   isForgotten,
-  partsToWipe,
+  wipeTargets,
   planDeadOrSilent,
-  planSilent,
+  planUnreachableMachine,
   checkReachableAfterWipe,
   stateOf,
   type Teardown,
@@ -52,14 +52,19 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const mayAnswer =
     machine === undefined ? state === 'unseen' && !(work.off && isSilent) : machine.isRunning && !isSettled(seen);
   if (mayAnswer && !(isSilent && isForgotten(draft, name)))
-    return planSilent(draft, node, work, `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`);
+    return planUnreachableMachine(
+      draft,
+      node,
+      work,
+      `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`,
+    );
   if (machine !== undefined) {
     draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
     return;
   }
   if (state === 'half-wiped') planSystemVolumeWipe(draft, name);
   if (state === 'used') checkReachableAfterWipe(draft, node, work);
-  const wipe = { what: partsToWipe(node, seen, work), off: work.off, mustAnswer: true } as const;
+  const wipe = { what: wipeTargets(node, seen, work), off: work.off, mustAnswer: true } as const;
   draft.findings.push(...planLeaving(draft, name, { keepsDisk: false, isStopped: vm.kind === 'absent', wipe }));
 }
 
@@ -81,7 +86,7 @@ function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { seen } = draft.inventory.target(node.name);
   // An unhealthy member cannot leave etcd by itself; it is removed afterwards.
   const graceful = node.role === 'worker' || isVoter(seen);
-  planReset(draft, { node: node.name, what: partsToWipe(node, seen, work), graceful, off: work.off, mustAnswer: true });
+  planReset(draft, { node: node.name, what: wipeTargets(node, seen, work), graceful, off: work.off, mustAnswer: true });
 }
 
 function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {

@@ -1,6 +1,6 @@
 /** Plans VM adoptions and hardware changes, and explains the differences that are left unchanged. */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
-import { whyNotDisrupted } from '../../observe/facts/holds.ts';
+import { whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { movesOf } from '../../observe/facts/node-moves.ts';
 import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
@@ -11,7 +11,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { networkChanges } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
-import { isOnlyPlane } from '../core/step/admissions.ts';
+import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import { offerConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
@@ -117,10 +117,10 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
   const { cluster, observation } = draft.input;
   const { node, seen } = subject;
   const isServing = seen.reached.kind === 'secure';
-  const held = isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined;
+  const held = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
   if (held !== undefined) return reportUnchanged(draft, node, differences, held);
   const loss = `${node.name} tries another network: if that is wrong, the only control plane is out of reach for 2 minutes`;
-  if (isServing && isOnlyPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
+  if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
       draft,
       node,
@@ -147,7 +147,7 @@ function planResize(draft: Draft, subject: Subject, differences: readonly Hardwa
     (isServing && seen.reached.kind !== 'secure'
       ? `it waits until ${node.name} answers, or its VM is stopped`
       : undefined) ??
-    (isServing ? whyNotDisrupted(cluster, observation, node.name) : undefined);
+    (isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined);
   if (held !== undefined) return reportUnchanged(draft, node, differences, held);
   const sketch = sketchOf(draft, subject, differences);
   if (

@@ -4,7 +4,7 @@ import { nodeIn, valueOf, type Observation } from '../../observe/facts/observati
 import type { HostLoad } from '../../providers/proxmox/port.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { crowdedHost } from '../../spec/lint/virtual-machine.ts';
+import { describeQuorumRiskHost } from '../../spec/lint/virtual-machine.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
@@ -79,16 +79,16 @@ export function hostFindings(cluster: Cluster, observation: Observation): readon
         hint: 'Lower `proxmox.memory`, use another host, or change `proxmox.hostReserve`. A host that runs out of memory kills a VM.',
       }),
     );
-  return [...findings, ...movedTogether(cluster, observation)];
+  return [...findings, ...colocatedControlPlaneFindings(cluster, observation)];
 }
 
 /** Reports control plane VMs that migrated onto one host. `ichor check` covers the placement in the file. */
-function movedTogether(cluster: Cluster, observation: Observation): readonly Finding[] {
+function colocatedControlPlaneFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const hostOf = ({ name, proxmox }: NodeSpec): string | undefined => {
     const seen = nodeIn(observation, name);
     return (seen && valueOf(seen.facts.virtualMachine)?.host) ?? proxmox?.host;
   };
-  const crowded = crowdedHost(cluster, hostOf);
+  const crowded = describeQuorumRiskHost(cluster, hostOf);
   const moved = controlPlanes(cluster).find((node) => hostOf(node) !== node.proxmox?.host);
   if (crowded === undefined || moved === undefined) return [];
   return [

@@ -2,7 +2,7 @@
  * Plans a node's volume steps: documents to apply live, volumes to recreate because Talos never shrinks or encrypts one in place, and a wait
  * for each declared volume that is not ready yet.
  */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   declaredVolumes,
@@ -10,7 +10,7 @@ import {
   volumeIdOf,
   type DeclaredVolume,
 } from '../../images/disks/volume-documents.ts';
-import { whyNotChanged } from '../../observe/facts/holds.ts';
+import { whyChangeMustWait } from '../../observe/facts/holds.ts';
 import { isConfigured } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { isLocked } from '../../observe/facts/volumes.ts';
@@ -29,10 +29,10 @@ import {
   unencryptedFinding,
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
-import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
+import { ownerOf, planVolumeRecreation, type VolumeWork } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
-import { leftVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
+import { undeclaredVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { whyNoRoom } from './volume-room.ts';
 
 /** Adds the volume steps, and returns findings for anything that gets no step. */
@@ -45,7 +45,7 @@ export function planVolumes(draft: Draft): readonly Finding[] {
     const work: VolumeWork = { draft, node, observed };
     if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planArriving(work, declared);
     // A node that must wait still gets its findings, but its steps are discarded.
-    const isHeld = whyNotChanged(cluster, observation, node.name) !== undefined;
+    const isHeld = whyChangeMustWait(cluster, observation, node.name) !== undefined;
     return planRunning(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
   });
 }
@@ -84,7 +84,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   ];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe);
-  for (const need of remade) planRemake(work, need, { talos });
+  for (const need of remade) planVolumeRecreation(work, need, { talos });
   const locked: Finding[] = [];
   for (const need of needs) {
     const { volume, present } = need;
@@ -176,7 +176,7 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
 
 function volumeWaitReason({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
   const size = volume.maxSizeBytes ?? volume.minSizeBytes;
-  const wanted = size === undefined ? '' : ` with ${bothUnits(size)}`;
+  const wanted = size === undefined ? '' : ` with ${decimalAndBinarySize(size)}`;
   if (present === undefined) return `${volume.id}${wanted} is declared`;
   return `${volume.id} on ${node} is ${phaseText(present)}${present.error === undefined ? '' : `: ${present.error}`}`;
 }
@@ -211,7 +211,7 @@ function leaving(
   foreign: readonly string[],
 ): readonly Finding[] {
   const isLeft = ({ id }: ObservedVolume): boolean => !foreign.some((document) => volumeIdOf(document) === id);
-  return leftVolumes(observed, declared)
+  return undeclaredVolumes(observed, declared)
     .filter(isLeft)
     .map((volume) =>
       findingAboutNode(node, {

@@ -9,7 +9,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { ownerOf, planRemake, type VolumeWork } from './recreate-volume.ts';
+import { ownerOf, planVolumeRecreation, type VolumeWork } from './recreate-volume.ts';
 import { planDocuments, planReady } from './plan-volumes.ts';
 import { volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -62,7 +62,7 @@ export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean)
 
 function addSteps(work: VolumeWork, { id, declared, present, observed, node }: WipeTarget): void {
   const talos = valueOf(observed.facts.talos) ?? node.talos;
-  const volume = declared ?? leftVolume(id);
+  const volume = declared ?? undeclaredVolume(id);
   const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
   if (present?.partition === undefined) {
     // An interrupted run has already dropped the partition.
@@ -78,7 +78,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const procedure = wipeProcedure(id, ownerOf(work, talos));
   const change = { kind: 'destroys', id, text: `destroys ${id}`, reasons, procedure } as const;
   const wipes = declared === undefined ? 'left' : 'declared';
-  planRemake(work, { ...need, volume, present, change }, { talos, wipes });
+  planVolumeRecreation(work, { ...need, volume, present, change }, { talos, wipes });
 }
 
 const KINDS = {
@@ -100,7 +100,7 @@ function ephemeralOf(present: ObservedVolume | undefined): DeclaredVolume {
 }
 
 /** A placeholder declaration for a volume that is no longer declared. Its former settings do not matter, because its partition is removed. */
-function leftVolume(id: string): DeclaredVolume {
+function undeclaredVolume(id: string): DeclaredVolume {
   const [kind, own] = id.startsWith('r-') ? KINDS.r : id.startsWith('s-') ? KINDS.s : KINDS.u;
   return { id, document: `${kind}/${id.slice(2)}`, kind: own, type: 'partition', grow: false, isEncrypted: false };
 }

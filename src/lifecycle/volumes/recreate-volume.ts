@@ -29,7 +29,7 @@ export interface Remake {
   readonly wipes?: 'declared' | 'left';
 }
 
-export function planRemake(work: VolumeWork, need: VolumeNeed, { talos, wipes }: Remake): void {
+export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos, wipes }: Remake): void {
   const { draft, node, observed } = work;
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;

@@ -1,5 +1,5 @@
 /** Works out from an observation, without I/O, which of a node's volumes must be created, grown or recreated. */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import {
   planVolumeChanges,
@@ -46,14 +46,17 @@ export function volumeNeeds(
 }
 
 /** The volumes that are no longer declared but still have data on disk. */
-export function leftVolumes(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly ObservedVolume[] {
+export function undeclaredVolumes(
+  observed: NodeObservation,
+  declared: readonly DeclaredVolume[],
+): readonly ObservedVolume[] {
   const ids = new Set(declared.map(({ id }) => id));
   return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => /^[urs]-/.test(id) && !ids.has(id));
 }
 
 /** `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
 export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
-  return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${bothUnits(BigInt(sizeBytes))}`}`;
+  return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${decimalAndBinarySize(BigInt(sizeBytes))}`}`;
 }
 
 /** A declared volume as a step carries it; `wantedIn` reads it back. */

@@ -2,7 +2,7 @@
  * Checks in advance that a new or recreated volume fits, since Talos checks only after the old data is deleted. The check passes if the node
  * does not report its free space.
  */
-import { bothUnits } from '../../base/byte-size.ts';
+import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Step } from '../core/step/step.ts';
@@ -25,7 +25,7 @@ export function whyNoRoom(
   const needed = volume.minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES;
   if (needed <= room) return undefined;
   const without = isInPlace ? ` without ${volume.id}` : '';
-  return `it needs at least ${bothUnits(needed)}, and ${target} has ${bothUnits(room > 0n ? room : 0n)} free in one piece${without}`;
+  return `it needs at least ${decimalAndBinarySize(needed)}, and ${target} has ${decimalAndBinarySize(room > 0n ? room : 0n)} free in one piece${without}`;
 }
 
 /** The additional bytes that another step's volume will occupy on the disk. */

@@ -4,7 +4,7 @@ import { createMemoryJournal } from '../../../test/support/memory-store.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import { firmwareOf } from '../firmware.ts';
-import { createBootDecider, type BootDecider, type BootDeciderParts } from './desk.ts';
+import { createBootDecider, type BootDecider, type BootDeciderOptions } from './desk.ts';
 import { createBootDirectory, type BootNode } from './directory.ts';
 import { openDiskStateStore } from './standing.ts';
 
@@ -51,7 +51,7 @@ beforeEach(() => {
   wiped = new Set();
 });
 
-function desk(changes: Partial<BootDeciderParts> = {}): BootDecider {
+function desk(changes: Partial<BootDeciderOptions> = {}): BootDecider {
   return createBootDecider({
     directory: () => createBootDirectory(NODES, 'cluster.yaml'),
     diskOf: (name) => (installed.has(name) ? 'installed' : wiped.has(name) ? 'wipe' : 'from-network'),

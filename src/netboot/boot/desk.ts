@@ -8,11 +8,11 @@ import type { BootPlan } from '../dhcp/answer.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
 import { diskScript, holdScript, identifyScript, machineScript, profileScript } from '../ipxe/script.ts';
-import { Recent } from '../recent.ts';
+import { ExpiringMap } from '../recent.ts';
 import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
 import type { DiskState } from './standing.ts';
 
-export interface BootDeciderParts {
+export interface BootDeciderOptions {
   /** The nodes of the current cluster file. */
   directory(): BootDirectory;
   /** The last known state of the node's disk. */
@@ -55,9 +55,9 @@ const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
 const FORGET_MS = 60 * 60_000;
 
-export function createBootDecider(parts: BootDeciderParts): BootDecider {
+export function createBootDecider(parts: BootDeciderOptions): BootDecider {
   /** The time at which each held machine started waiting. */
-  const held = new Recent<number>(FORGET_MS);
+  const held = new ExpiringMap<number>(FORGET_MS);
   const textOf = createScriptWriter(parts.server);
   const [lead, offlineLead] = [identifyScript(parts.server), identifyScript(parts.server, true)];
 
@@ -73,7 +73,8 @@ export function createBootDecider(parts: BootDeciderParts): BootDecider {
     planFor(client) {
       const found = parts.directory().find(client);
       if (found.kind === 'unknown' && parts.unknown === 'ignore') return { kind: 'ignore', why: found.why };
-      const order: Order = found.kind === 'node' ? orderFor(parts, found.node) : { gives: 'hold', why: found.why };
+      const order: BootInstruction =
+        found.kind === 'node' ? orderFor(parts, found.node) : { gives: 'hold', why: found.why };
       const { gives, why } = order;
       if (gives === 'disk') return { kind: 'disk', why };
       const image = 'target' in order ? signedImage(order.target, client) : undefined;
@@ -89,7 +90,7 @@ export function createBootDecider(parts: BootDeciderParts): BootDecider {
       const found = parts.directory().find(machine);
       const profile = parts.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
-        const order = withFiles(parts, found.node, orderFor(parts, found.node), profile);
+        const order = resolveDeferredImage(parts, found.node, orderFor(parts, found.node), profile);
         const { gives, why } = order;
         return { gives, node: found.node.name, why, text: textOf(order, profile) };
       }
@@ -108,7 +109,7 @@ export function createBootDecider(parts: BootDeciderParts): BootDecider {
   };
 }
 
-function orderFor(parts: BootDeciderParts, node: BootNode): Order {
+function orderFor(parts: BootDeciderOptions, node: BootNode): BootInstruction {
   const { name, target, isPersistent = false } = node;
   const disk = parts.diskOf(name);
   if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be installed again` };
@@ -123,7 +124,12 @@ function orderFor(parts: BootDeciderParts, node: BootNode): Order {
 }
 
 /** Resolves a deferred node's image if it is needed after all: to wipe the disk, or because the matchbox profile that replaced it was removed. */
-function withFiles(parts: BootDeciderParts, node: BootNode, order: Order, profile: MatchboxBoot | undefined): Order {
+function resolveDeferredImage(
+  parts: BootDeciderOptions,
+  node: BootNode,
+  order: BootInstruction,
+  profile: MatchboxBoot | undefined,
+): BootInstruction {
   if (node.isDeferred !== true || !('target' in order) || (profile !== undefined && order.gives === 'talos'))
     return order;
   const target = parts.deferredTarget(node);
@@ -143,7 +149,7 @@ function withListedMac(
 }
 
 /** The boot instruction for a node in the cluster file. */
-type Order =
+type BootInstruction =
   | { readonly gives: 'disk' | 'hold'; readonly why: string }
   | {
       readonly gives: 'talos' | 'wipe';
@@ -156,7 +162,7 @@ type Order =
     };
 
 /** Caches generated scripts, since machines request the same ones repeatedly. */
-function createScriptWriter(server: string): (order: Order, profile: MatchboxBoot | undefined) => string {
+function createScriptWriter(server: string): (order: BootInstruction, profile: MatchboxBoot | undefined) => string {
   const written = new WeakMap<BootTarget, Map<string, string>>();
   return (order, profile) => {
     if (!('target' in order)) return order.gives === 'disk' ? diskScript(order.why) : holdScript(order.why, server);

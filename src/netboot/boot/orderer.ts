@@ -1,6 +1,6 @@
 /** Lets another process request a one-time boot of a node, through the records that all boot servers on this computer share. */
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskStateStoreParts } from './standing.ts';
+import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskStateStoreOptions } from './standing.ts';
 
 type Boot = 'talos' | 'wipe' | 'disk';
 
@@ -8,7 +8,7 @@ const STATES: Readonly<Record<Boot, DiskState>> = { talos: 'from-network', wipe:
 /** A server reads the records every five seconds. */
 const PICKUP_TIMEOUT_MS = 15_000;
 
-export function createBootOrderer(parts: Omit<DiskStateStoreParts, 'now'>, clock: Clock, node: string) {
+export function createBootOrderer(parts: Omit<DiskStateStoreOptions, 'now'>, clock: Clock, node: string) {
   const open = (): Promise<DiskStateStore> => openDiskStateStore({ ...parts, now: () => clock.now() });
   const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
   return {

@@ -4,12 +4,12 @@ import type { BootClient } from '../dhcp/client.ts';
 import type { Ipv6Boot } from '../dhcp/ipv6-boots.ts';
 import type { DhcpEvent } from '../dhcp/server.ts';
 import type { BootListenerEvent } from '../http/boot-listener.ts';
-import { Recent } from '../recent.ts';
+import { ExpiringMap } from '../recent.ts';
 import type { TftpEvent } from '../tftp/server.ts';
 import type { BootDirectory, BootingMachine } from './directory.ts';
 import type { NetbootEvent, NetbootFact, Subject } from './event.ts';
 
-export interface ReporterParts {
+export interface ReporterOptions {
   directory(): BootDirectory;
   now(): number;
   tell(event: NetbootEvent): void;
@@ -19,12 +19,12 @@ export interface ReporterParts {
 const REPEAT_MS = 5 * 60_000;
 
 export class Reporter {
-  readonly #parts: ReporterParts;
+  readonly #parts: ReporterOptions;
   /** Machines by IP address. */
-  readonly #machines = new Recent<BootingMachine>(Infinity);
-  readonly #held = new Recent<true>(REPEAT_MS);
+  readonly #machines = new ExpiringMap<BootingMachine>(Infinity);
+  readonly #held = new ExpiringMap<true>(REPEAT_MS);
 
-  constructor(parts: ReporterParts) {
+  constructor(parts: ReporterOptions) {
     this.#parts = parts;
   }
 

@@ -22,7 +22,7 @@ import { Reporter } from './reporter.ts';
 import type { DiskState } from './standing.ts';
 import { ServedScripts } from './told-scripts.ts';
 
-export interface BootServerParts {
+export interface BootServerOptions {
   readonly server: BootServer;
   readonly clock: Clock;
   readonly unknown: 'hold' | 'ignore';
@@ -60,7 +60,7 @@ export interface RunningBootServer {
 }
 
 /** Opens all ports. If one fails, the others are closed again. */
-export async function startBootServer(parts: BootServerParts): Promise<RunningBootServer> {
+export async function startBootServer(parts: BootServerOptions): Promise<RunningBootServer> {
   const { server, clock } = parts;
   const findFile = createFinder(parts);
   const desk = createBootDecider({
@@ -115,7 +115,7 @@ export async function startBootServer(parts: BootServerParts): Promise<RunningBo
 type FindFile = (path: string) => ServedFile | undefined;
 
 /** Looks up images and iPXE binaries. The binaries are served both at the root, for TFTP clients, and under `ipxe/`. */
-function createFinder({ images, binaries, otherFile }: BootServerParts): FindFile {
+function createFinder({ images, binaries, otherFile }: BootServerOptions): FindFile {
   const served = new Map(
     binaries.map((binary) => [binary.name, { ...binary, tag: `${binary.sizeBytes}-${Math.round(binary.changedAt)}` }]),
   );
@@ -131,7 +131,7 @@ interface Listening<Event> {
 }
 
 async function listenHttp(
-  { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerParts,
+  { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerOptions,
   { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ServedScripts },
 ): Promise<{ close(): void }> {
   /** Nodes with a pending wipe, by IP address. */
@@ -183,7 +183,7 @@ async function listenHttp(
 }
 
 async function listenTftp(
-  { server, clock, sockets }: BootServerParts,
+  { server, clock, sockets }: BootServerOptions,
   { desk, findFile, tell }: Listening<TftpEvent>,
 ): Promise<TftpServer> {
   try {

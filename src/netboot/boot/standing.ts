@@ -79,7 +79,7 @@ interface NodeBootState {
   readonly wipes?: number;
 }
 
-export interface DiskStateStoreParts {
+export interface DiskStateStoreOptions {
   readonly journal: Journal;
   /** `id` distinguishes the cluster from an earlier one with the same name. */
   readonly cluster: { readonly name: string; readonly id: string };
@@ -88,14 +88,14 @@ export interface DiskStateStoreParts {
   readonly sharedNow?: () => number;
 }
 
-export async function openDiskStateStore(parts: DiskStateStoreParts): Promise<DiskStateStore> {
+export async function openDiskStateStore(parts: DiskStateStoreOptions): Promise<DiskStateStore> {
   const standing = new JournalDiskStateStore(parts);
   await standing.refresh();
   return standing;
 }
 
 class JournalDiskStateStore implements DiskStateStore {
-  readonly #parts: DiskStateStoreParts;
+  readonly #parts: DiskStateStoreOptions;
   #nodes = new Map<string, NodeBootState>();
   #seq = 0;
   /** Records written by this server that no read has returned yet. They are already in effect. */
@@ -103,7 +103,7 @@ class JournalDiskStateStore implements DiskStateStore {
   #reads = 0;
   #newestRead = 0;
 
-  constructor(parts: DiskStateStoreParts) {
+  constructor(parts: DiskStateStoreOptions) {
     this.#parts = parts;
   }
 

@@ -157,7 +157,7 @@ function defined<T extends object>(value: T): Partial<T> {
 }
 
 /** How long a machine may stay at a step before it counts as stuck. Unlisted steps have no limit. */
-const LONGEST_MS: Partial<Record<BootStep, number>> = {
+const STEP_TIMEOUTS_MS: Partial<Record<BootStep, number>> = {
   asked: 45_000,
   'has-address': 45_000,
   'has-ipxe': 90_000,
@@ -173,7 +173,7 @@ const LONGEST_MS: Partial<Record<BootStep, number>> = {
 /** The step at which the machine is stuck, if any. */
 function stuckAt({ steps }: Timeline, now: number): BootStep | undefined {
   const last = steps.at(-1);
-  const longest = last === undefined || last.detail === NOT_ANSWERED ? undefined : LONGEST_MS[last.step];
+  const longest = last === undefined || last.detail === NOT_ANSWERED ? undefined : STEP_TIMEOUTS_MS[last.step];
   return last !== undefined && longest !== undefined && now - last.time > longest ? last.step : undefined;
 }
 

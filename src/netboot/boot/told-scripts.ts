@@ -3,7 +3,7 @@
  * printed nor stored.
  */
 import type { BootListenerEvent } from '../http/boot-listener.ts';
-import { Recent } from '../recent.ts';
+import { ExpiringMap } from '../recent.ts';
 
 type ScriptEvent = BootListenerEvent & { readonly kind: 'script' };
 
@@ -18,7 +18,7 @@ interface ServedScript {
 
 export class ServedScripts {
   /** The last script served to each MAC. */
-  readonly #last = new Recent<ServedScript>(Infinity);
+  readonly #last = new ExpiringMap<ServedScript>(Infinity);
 
   /** Call on a DHCP request, which marks a new boot. */
   startsAnew(mac: string): void {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { answerDhcp, type Answer, type BootPlan, type Question, type PastReply } from './answer.ts';
+import { answerDhcp, type Answer, type BootPlan, type DhcpQuery, type PastReply } from './answer.ts';
 import { MESSAGE_TYPE, OPTION, parseDhcpMessage, serializeDhcpMessage, textOf, type DhcpMessage } from './message.ts';
 
 const FIRMWARE: Readonly<Record<string, string>> = JSON.parse(
@@ -15,7 +15,7 @@ function sent(name: string): DhcpMessage {
   return message;
 }
 
-function ask(message: DhcpMessage, changes: Partial<Question> = {}): Answer {
+function ask(message: DhcpMessage, changes: Partial<DhcpQuery> = {}): Answer {
   const plan: BootPlan = { kind: 'script', why: 'it is cp-1' };
   return answerDhcp({ message, port: 67, server, planFor: () => plan, told: [], now: 0, ...changes });
 }

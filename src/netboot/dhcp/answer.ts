@@ -38,7 +38,7 @@ export interface PastReply {
   readonly time: number;
 }
 
-export interface Question {
+export interface DhcpQuery {
   readonly message: DhcpMessage;
   /** Port 67 receives all DHCP requests; 4011 receives PXE follow-up requests for the boot file. */
   readonly port: 67 | 4011;
@@ -69,7 +69,7 @@ export type Answer =
 const MAX_BOOT_ATTEMPTS = 3;
 export const LOOP_MS = 60_000;
 
-export function answerDhcp(question: Question): Answer {
+export function answerDhcp(question: DhcpQuery): Answer {
   const { message, port, planFor } = question;
   if (message.op !== 1) return { kind: 'ordinary' };
   const reading = readBootClient(message);
@@ -103,7 +103,7 @@ interface Choice {
 }
 
 /** Picks the first file that has not caused a boot loop, or the disk if all have. */
-function chooseFile(question: Question, client: BootClient, plan: BootPlan): Choice {
+function chooseFile(question: DhcpQuery, client: BootClient, plan: BootPlan): Choice {
   const { message, port, givesAddresses, server, told, now } = question;
   if (plan.kind === 'disk') return { file: diskFile(server, client) };
   const recent = told.filter(({ time }) => now - time < LOOP_MS);
@@ -152,7 +152,7 @@ function diskFile({ http }: BootServer, { protocol }: BootClient): string {
   return protocol === 'http' ? `${http}/boot-from-disk.efi` : '';
 }
 
-function reply(question: Question, client: BootClient, file: string): DhcpMessage {
+function reply(question: DhcpQuery, client: BootClient, file: string): DhcpMessage {
   const { message, port, server } = question;
   const isPxe = client.protocol === 'pxe';
   const options = new Map<number, Uint8Array>([

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { answerFully, networkOfClient, type FullAnswer, type FullQuestion, type LeasedNetwork } from './full.ts';
+import { answerLeaseRequest, networkOfClient, type LeaseAnswer, type LeaseQuery, type LeasedNetwork } from './full.ts';
 import { LeaseBook, ipv4ToNumber, type LeasePlan } from './leases.ts';
 import {
   addressBytes,
@@ -42,7 +42,7 @@ function send(
   type: number,
   { asks, to, ...fields }: Sent = {},
   where: Partial<LeasedNetwork> = {},
-): FullAnswer {
+): LeaseAnswer {
   const options = new Map<number, Uint8Array>([
     [OPTION.messageType, Uint8Array.of(type)],
     [OPTION.clientIdentifier, Uint8Array.of(1, 2)],
@@ -66,7 +66,7 @@ function send(
     options,
     ...fields,
   };
-  const question: FullQuestion = {
+  const question: LeaseQuery = {
     message,
     server: { address: '10.0.4.2', http: '' },
     book,
@@ -78,11 +78,11 @@ function send(
     },
     ...where,
   };
-  return answerFully(question);
+  return answerLeaseRequest(question);
 }
 
 /** As the machine reads it off the wire. */
-function heard(answer: FullAnswer): Readonly<Record<string, unknown>> {
+function heard(answer: LeaseAnswer): Readonly<Record<string, unknown>> {
   const message = answer.kind === 'reply' ? parseDhcpMessage(serializeDhcpMessage(answer.message)) : undefined;
   if (answer.kind === 'silent' || message === undefined) return { kind: 'silent' };
   const { options, yiaddr } = message;

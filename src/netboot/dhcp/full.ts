@@ -45,7 +45,7 @@ export function networkOfClient<Served extends LeasedNetwork>(
   return giaddr === NO_ADDRESS ? (inside(ciaddr) ?? served[0]) : inside(giaddr);
 }
 
-export interface FullQuestion {
+export interface LeaseQuery {
   readonly message: DhcpMessage;
   readonly server: BootServer;
   readonly book: LeaseBook;
@@ -54,7 +54,7 @@ export interface FullQuestion {
   readonly boot?: DhcpMessage;
 }
 
-export type FullAnswer =
+export type LeaseAnswer =
   | { readonly kind: 'silent'; readonly problem?: string }
   | {
       readonly kind: 'reply';
@@ -66,9 +66,9 @@ export type FullAnswer =
     };
 
 const BROADCAST_ADDRESS = '255.255.255.255';
-const SILENT: FullAnswer = { kind: 'silent' };
+const SILENT: LeaseAnswer = { kind: 'silent' };
 
-export function answerFully(question: FullQuestion): FullAnswer {
+export function answerLeaseRequest(question: LeaseQuery): LeaseAnswer {
   const { message, book } = question;
   const mac = macOf(message);
   if (message.op !== 1 || mac === undefined) return SILENT;
@@ -98,7 +98,7 @@ export function answerFully(question: FullQuestion): FullAnswer {
   }
 }
 
-function answerRequest(question: FullQuestion, mac: string, asked: string | undefined): FullAnswer {
+function answerRequest(question: LeaseQuery, mac: string, asked: string | undefined): LeaseAnswer {
   const { message, server, book, network } = question;
   const chosen = addressText(message.options.get(OPTION.serverIdentifier));
   if (chosen !== undefined && chosen !== server.address) {
@@ -117,7 +117,7 @@ function answerRequest(question: FullQuestion, mac: string, asked: string | unde
   return { ...reply(question, MESSAGE_TYPE.ack, address), leased: { mac, address } };
 }
 
-function reply(question: FullQuestion, type: number, address: string | undefined): FullAnswer & { kind: 'reply' } {
+function reply(question: LeaseQuery, type: number, address: string | undefined): LeaseAnswer & { kind: 'reply' } {
   const { message, server, network, boot } = question;
   const { subnet, nameservers, nameOf } = network;
   const gateway = gatewayFor(message, network);
@@ -157,7 +157,7 @@ function gatewayFor({ giaddr }: DhcpMessage, { gateway }: LeaseNetwork): string 
 }
 
 /** Sends a NAK, so that a client with a foreign or wrong address starts over. */
-function refuse({ message, server }: FullQuestion): FullAnswer {
+function refuse({ message, server }: LeaseQuery): LeaseAnswer {
   const options = new Map<number, Uint8Array>([
     [OPTION.messageType, Uint8Array.of(MESSAGE_TYPE.nak)],
     [OPTION.serverIdentifier, addressBytes(server.address)],

@@ -15,7 +15,7 @@ export interface Reservation {
   readonly name: string;
 }
 
-export interface LeaseBookParts {
+export interface LeaseBookOptions {
   /** The plan from the current cluster file. */
   plan(): LeasePlan;
   /** Addresses that were given out before this server was started, by MAC. */
@@ -38,12 +38,12 @@ interface Lease {
 }
 
 export class LeaseBook {
-  readonly #parts: LeaseBookParts;
+  readonly #parts: LeaseBookOptions;
   /** Leases by MAC, not by client id: firmware, iPXE and Talos on one machine send three different ids. */
   readonly #leases = new Map<string, Lease>();
   readonly #declined = new Map<string, number>();
 
-  constructor(parts: LeaseBookParts) {
+  constructor(parts: LeaseBookOptions) {
     this.#parts = parts;
     for (const [mac, address] of parts.kept ?? [])
       this.#leases.set(mac, { address, until: parts.now() + LEASE_MS, isTaken: true });

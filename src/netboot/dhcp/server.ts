@@ -15,10 +15,10 @@ import {
   type BootServer,
   type PastReply,
 } from './answer.ts';
-import { Recent } from '../recent.ts';
+import { ExpiringMap } from '../recent.ts';
 import type { PassedSockets } from '../passed-sockets.ts';
 import type { BootClient } from './client.ts';
-import { answerFully, networkOfClient, type LeasedNetwork } from './full.ts';
+import { answerLeaseRequest, networkOfClient, type LeasedNetwork } from './full.ts';
 import {
   addressText,
   macOf,
@@ -83,9 +83,9 @@ class DhcpCore implements DhcpServer {
   hearsBroadcasts = true;
   readonly #options: DhcpServerOptions;
   readonly #sockets: Socket[] = [];
-  readonly #told = new Recent<readonly PastReply[]>(LOOP_MS);
-  readonly #secondServers = new Recent<true>(WARN_AGAIN_MS);
-  #tellAll: ((reply: Uint8Array) => void) | undefined;
+  readonly #told = new ExpiringMap<readonly PastReply[]>(LOOP_MS);
+  readonly #secondServers = new ExpiringMap<true>(WARN_AGAIN_MS);
+  #broadcastReply: ((reply: Uint8Array) => void) | undefined;
 
   constructor(options: DhcpServerOptions) {
     this.#options = options;
@@ -98,7 +98,7 @@ class DhcpCore implements DhcpServer {
     if (sockets.dhcp !== undefined) {
       const socket = await this.#listen(67, { descriptor: sockets.dhcp });
       socket.setBroadcast(true);
-      this.#tellAll = (reply) => socket.send(reply, 68, BROADCAST_ADDRESS);
+      this.#broadcastReply = (reply) => socket.send(reply, 68, BROADCAST_ADDRESS);
       return;
     }
     // Only a socket bound to all addresses receives broadcasts.
@@ -110,8 +110,8 @@ class DhcpCore implements DhcpServer {
       },
     );
     if (!this.hearsBroadcasts) return;
-    const speaker = await this.#openSpeaker(address);
-    this.#tellAll = (reply) => speaker.send(reply);
+    const speaker = await this.#openBroadcastSocket(address);
+    this.#broadcastReply = (reply) => speaker.send(reply);
   }
 
   hasBooted(mac: string): void {
@@ -141,7 +141,7 @@ class DhcpCore implements DhcpServer {
    * Opens the socket for sending broadcasts. Binding to the interface's address selects that interface. The socket is connected so that it
    * does not receive renewals meant for a DHCP server on this host.
    */
-  async #openSpeaker(address: string): Promise<Socket> {
+  async #openBroadcastSocket(address: string): Promise<Socket> {
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
     await bind(socket, 67, { address });
     this.#sockets.push(socket);
@@ -170,7 +170,7 @@ class DhcpCore implements DhcpServer {
     }
     if (givesAddresses) {
       if (isRequest) this.#warnOfSecondServer(message, now);
-      this.#answerFully(socket, leased, message, answer);
+      this.#answerLeaseRequest(socket, leased, message, answer);
       // Do not report a DHCPREQUEST: the same answer was reported with the offer.
       if (answer.kind !== 'ordinary' && !isRequest) tell({ kind: 'answer', port, answer });
       return;
@@ -178,24 +178,24 @@ class DhcpCore implements DhcpServer {
     if (answer.kind === 'ordinary') return this.#learnAddress(message, mac);
     if (answer.kind === 'reply') {
       const reply = serializeDhcpMessage(answer.message);
-      if (answer.to === 'everybody') this.#tellAll?.(reply);
+      if (answer.to === 'everybody') this.#broadcastReply?.(reply);
       else if (answer.to === 'relay') socket.send(reply, 67, message.giaddr);
       else socket.send(reply, from.port, from.address);
     }
     tell({ kind: 'answer', port, answer });
   }
 
-  #answerFully(socket: Socket, where: LeasedNetwork, message: DhcpMessage, boot: Answer): void {
+  #answerLeaseRequest(socket: Socket, where: LeasedNetwork, message: DhcpMessage, boot: Answer): void {
     const { server, tell } = this.#options;
     const withBoot = boot.kind === 'reply' && { boot: boot.message };
-    const answer = answerFully({ message, server, ...where, ...withBoot });
+    const answer = answerLeaseRequest({ message, server, ...where, ...withBoot });
     if (answer.kind === 'silent') {
       if (answer.problem !== undefined) tell({ kind: 'problem', why: answer.problem });
       return;
     }
     const { to, leased } = answer;
     const reply = serializeDhcpMessage(answer.message);
-    if (to.address === BROADCAST_ADDRESS) this.#tellAll?.(reply);
+    if (to.address === BROADCAST_ADDRESS) this.#broadcastReply?.(reply);
     else socket.send(reply, to.port, to.address);
     if (leased !== undefined) tell({ kind: 'address', ...leased, by: server.address });
   }

@@ -27,7 +27,7 @@ interface KnownNode {
   readonly macs: readonly string[];
 }
 
-export interface ConfigServerParts {
+export interface ConfigServerOptions {
   readonly source: ConfigSource;
   readonly clock: Clock;
   readonly random: Random;
@@ -66,7 +66,7 @@ const INTERVAL_S = 5;
 /** Minimum interval between refreshes while machines poll. The state is always refreshed before a config is sent. */
 const REFRESH_MS = 1_000;
 
-export function createConfigServer(parts: ConfigServerParts): ConfigServer {
+export function createConfigServer(parts: ConfigServerOptions): ConfigServer {
   const core = new ConfigServerCore(parts);
   return {
     answer: (asked) => core.answer(asked),
@@ -79,13 +79,13 @@ export function createConfigServer(parts: ConfigServerParts): ConfigServer {
 }
 
 class ConfigServerCore {
-  readonly #parts: ConfigServerParts;
+  readonly #parts: ConfigServerOptions;
   readonly #requests: DeviceRequests;
   readonly #grants: Grants;
   #standings: DeliveryStates;
   #refreshedAt = -Infinity;
 
-  constructor(parts: ConfigServerParts) {
+  constructor(parts: ConfigServerOptions) {
     this.#parts = parts;
     this.#requests = new DeviceRequests(parts.random);
     this.#grants = new Grants(parts.random);
@@ -153,7 +153,7 @@ class ConfigServerCore {
     if (request === undefined) return jsonAnswer(400, { error: 'expired_token' });
     const decision = await this.#decide(request);
     if ('why' in decision) {
-      await this.#letWait(request, decision);
+      await this.#reportWaiting(request, decision);
       return jsonAnswer(400, { error: 'authorization_pending' });
     }
     this.#requests.end(request);
@@ -203,7 +203,7 @@ class ConfigServerCore {
   }
 
   /** The same reason is reported once. */
-  async #letWait(request: DeviceRequest, waiting: Waiting): Promise<void> {
+  async #reportWaiting(request: DeviceRequest, waiting: Waiting): Promise<void> {
     if (request.told === waiting.why) return;
     request.told = waiting.why;
     await this.#tell({ kind: 'waiting', machine: request.machine, ...waiting });

@@ -21,7 +21,7 @@ const LONGEST_FORM = 8_192;
 /** Creates the server. The caller must call `listen`. */
 export function createConfigListener(options: ListenerOptions): Server {
   const listener = (request: IncomingMessage, response: ServerResponse): void => {
-    void pass(options, request, response).catch((reason: unknown) => {
+    void handleRequest(options, request, response).catch((reason: unknown) => {
       options.onProblem(reason);
       response.destroy();
     });
@@ -31,7 +31,7 @@ export function createConfigListener(options: ListenerOptions): Server {
     : createSecureServer({ ...options.tls, minVersion: 'TLSv1.2' }, listener);
 }
 
-async function pass(
+async function handleRequest(
   { server, neighbourOf, tls }: ListenerOptions,
   request: IncomingMessage,
   response: ServerResponse,

@@ -20,7 +20,7 @@ export function textContent(text: string): TftpContent {
 }
 
 /** Files up to this size are held in memory. iPXE's binaries are far smaller, and images far larger. */
-const MOST_IN_MEMORY = 4 * 2 ** 20;
+const MAX_IN_MEMORY_BYTES = 4 * 2 ** 20;
 
 interface SharedFile {
   readonly bytes: Buffer;
@@ -34,7 +34,7 @@ const inMemory = new Map<string, SharedFile>();
 export function fileContent(path: string): TftpContent {
   const { size, ino, mtimeMs } = statSync(path);
   const cutOff = (): Error => new Error(`${path} has become shorter`);
-  if (size > MOST_IN_MEMORY) {
+  if (size > MAX_IN_MEMORY_BYTES) {
     const file = openSync(path, 'r');
     return {
       sizeBytes: fstatSync(file).size,

@@ -42,11 +42,11 @@ export interface TftpServer {
 
 const TICK_MS = 250;
 /** Enough for a whole rack booting at once. */
-const MOST_TRANSFERS = 4_096;
+const MAX_TRANSFERS = 4_096;
 
 const CANNOT_BE_READ = 'the file cannot be read';
 
-interface Running {
+interface ActiveTransfer {
   readonly transfer: Transfer;
   readonly content: TftpContent;
   readonly socket: Socket;
@@ -85,7 +85,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
 class TftpCore {
   readonly #options: TftpServerOptions;
   /** Transfers by client address and port, so that a retransmitted request starts no second transfer. */
-  readonly #running = new Map<string, Running | undefined>();
+  readonly #running = new Map<string, ActiveTransfer | undefined>();
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
 
@@ -107,7 +107,7 @@ class TftpCore {
     if (packet.mode !== 'octet') return refuse(TFTP_ERROR.illegal, `mode ${packet.mode} is not served, only octet`);
     const key = `${from.address}:${from.port}`;
     if (this.#running.has(key)) return;
-    if (this.#running.size >= MOST_TRANSFERS) return refuse(TFTP_ERROR.undefined, 'too many transfers at once');
+    if (this.#running.size >= MAX_TRANSFERS) return refuse(TFTP_ERROR.undefined, 'too many transfers at once');
     this.#running.set(key, undefined);
     void this.#open(key, packet, from).then(
       (isFound) => {
@@ -149,7 +149,7 @@ class TftpCore {
     const now = monotonic(clock);
     const agreed = negotiate(asked, content.sizeBytes);
     const transfer = new Transfer(agreed, content.sizeBytes, now);
-    const running: Running = {
+    const running: ActiveTransfer = {
       transfer,
       content,
       socket,
@@ -165,7 +165,7 @@ class TftpCore {
     return true;
   }
 
-  #answer(key: string, running: Running, bytes: Uint8Array): void {
+  #answer(key: string, running: ActiveTransfer, bytes: Uint8Array): void {
     const block = acknowledgedBlock(bytes);
     if (block === undefined) {
       const packet = parseTftpPacket(bytes);
@@ -180,7 +180,7 @@ class TftpCore {
     this.#options.tell({ kind: 'sent', address, file, sizeBytes: content.sizeBytes, ms: now - startedAt });
   }
 
-  #send(key: string, running: Running, what: ToSend | undefined): void {
+  #send(key: string, running: ActiveTransfer, what: ToSend | undefined): void {
     try {
       if (what === 'options') running.socket.send(optionAckPacket(running.transfer.options.accepted));
       else if (what !== undefined)
@@ -192,7 +192,7 @@ class TftpCore {
     }
   }
 
-  #break(key: string, running: Running, why: string, isByClient = false): void {
+  #break(key: string, running: ActiveTransfer, why: string, isByClient = false): void {
     if (!this.#running.has(key)) return;
     const { file, address, transfer } = running;
     this.#end(key, running);
@@ -200,7 +200,7 @@ class TftpCore {
     this.#options.tell({ kind: 'broken', address, file, why, isProbe });
   }
 
-  #end(key: string, { socket, content }: Running): void {
+  #end(key: string, { socket, content }: ActiveTransfer): void {
     this.#running.delete(key);
     socket.close();
     content.close();
@@ -223,7 +223,7 @@ class TftpCore {
 }
 
 /** The DATA packet of a block. Throws when the content cannot be read. */
-function readBlock({ content, transfer }: Running, block: number): Buffer {
+function readBlock({ content, transfer }: ActiveTransfer, block: number): Buffer {
   const { blockSize } = transfer.options;
   const from = (block - 1) * blockSize;
   const length = Math.min(blockSize, content.sizeBytes - from);

@@ -51,7 +51,7 @@ export async function connectToMachine(request: ConnectRequest, signal: AbortSig
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
   const session = connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint });
-  return enter(request.isPatient === true ? withLongerTimeouts(session) : session, signal);
+  return identifyOrClose(request.isPatient === true ? withLongerTimeouts(session) : session, signal);
 }
 
 /** Connects through a control plane, for a node that has its config but cannot be reached from here. */
@@ -61,10 +61,10 @@ export async function connectViaControlPlane(
   signal: AbortSignal,
 ): Promise<ConnectResult> {
   const target: TalosTarget = { node: request.name, host: request.address, port: TALOS_API_PORT };
-  return enter(request.connector.secure(target, request.credentials, { via }), signal);
+  return identifyOrClose(request.connector.secure(target, request.credentials, { via }), signal);
 }
 
-async function enter(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
+async function identifyOrClose(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
   try {
     return await identifyMachine(session, signal);
   } catch (reason) {

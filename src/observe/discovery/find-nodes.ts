@@ -16,7 +16,7 @@ export interface MachineAtAddress {
   readonly isSecure: boolean;
 }
 
-export interface SearchParts {
+export interface SubnetSearchOptions {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly probe: PortProbe;
@@ -40,12 +40,12 @@ interface SearchRound {
 }
 
 export class Search {
-  readonly #parts: SearchParts;
+  readonly #parts: SubnetSearchOptions;
   readonly #ranges: readonly string[];
-  #census: SearchRound | undefined;
+  #currentRound: SearchRound | undefined;
   #known: readonly MachineAtAddress[] = [];
 
-  constructor(parts: SearchParts) {
+  constructor(parts: SubnetSearchOptions) {
     this.#parts = parts;
     this.#ranges = nearRanges(parts.cluster);
   }
@@ -58,8 +58,9 @@ export class Search {
   /** Starts a new search if it is time for one; `thorough` waits for its end. */
   async look(effort: Effort, signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
     if (!this.#isPossible()) return [];
-    if (this.#census === undefined || monotonic(this.#parts.clock) >= this.#census.nextAt) this.#begin(signal);
-    return effort === 'thorough' ? (this.#census?.result ?? []) : this.#known;
+    if (this.#currentRound === undefined || monotonic(this.#parts.clock) >= this.#currentRound.nextAt)
+      this.#begin(signal);
+    return effort === 'thorough' ? (this.#currentRound?.result ?? []) : this.#known;
   }
 
   /**
@@ -69,8 +70,8 @@ export class Search {
   async ahead(signal: AbortSignal): Promise<void> {
     if (!this.#isPossible()) return;
     this.#begin(signal);
-    await this.#census?.result.catch(() => undefined);
-    this.#census = undefined;
+    await this.#currentRound?.result.catch(() => undefined);
+    this.#currentRound = undefined;
     this.#known = [];
   }
 
@@ -81,12 +82,12 @@ export class Search {
   #begin(signal: AbortSignal): void {
     const { clock } = this.#parts;
     const startedAt = monotonic(clock);
-    const census: SearchRound = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
-    this.#census = census;
-    census.result.then(
+    const currentRound: SearchRound = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
+    this.#currentRound = currentRound;
+    currentRound.result.then(
       (sightings) => {
         this.#known = sightings;
-        census.nextAt = monotonic(clock) + Math.max(PAUSE_MS, REST_FACTOR * (monotonic(clock) - startedAt));
+        currentRound.nextAt = monotonic(clock) + Math.max(PAUSE_MS, REST_FACTOR * (monotonic(clock) - startedAt));
       },
       // A search rejects only on abort, which the caller already knows about.
       () => undefined,

@@ -28,7 +28,7 @@ import { Search } from './find-nodes.ts';
 import { AbsenceLog } from './absence-log.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 
-export interface ReachParts {
+export interface NodeSessionsOptions {
   readonly cluster: Cluster;
   readonly connector: TalosConnector;
   readonly credentials: TalosCredentials;
@@ -67,24 +67,24 @@ interface RecentContact {
   readonly links: readonly ObservedLink[];
 }
 
-export class Reach {
-  readonly #parts: ReachParts;
+export class NodeSessions {
+  readonly #parts: NodeSessionsOptions;
   readonly #search: Search;
   readonly #kept = new Map<string, KeptSession>();
   readonly #lastAddress = new Map<string, string>();
   /** Nodes that had their config when they answered last. */
   readonly #ranConfig = new Set<string>();
   readonly #lostSince = new Map<string, number>();
-  readonly #justMet = new Map<string, RecentContact>();
+  readonly #recentContacts = new Map<string, RecentContact>();
   /** Addresses that did not answer at the last try, and the kind of failure. */
-  readonly #dark = new Map<string, Closed>();
+  readonly #unreachableAddresses = new Map<string, Closed>();
   /** The last probed state of the Talos port, by address. */
   readonly #ports = new Map<string, PortState>();
   readonly #absences = new AbsenceLog();
   #admitted: readonly MachineSpec[] = [];
   #isClosed = false;
 
-  constructor(parts: ReachParts) {
+  constructor(parts: NodeSessionsOptions) {
     this.#parts = parts;
     this.#search = new Search({
       ...parts,
@@ -181,7 +181,7 @@ export class Reach {
    */
   async reachThrough(name: string, signal: AbortSignal): Promise<NodeConnection | undefined> {
     const node = this.#node(name);
-    const helper = this.#helperFor(name);
+    const helper = this.#findProxyNode(name);
     const address = this.#lastAddress.get(name) ?? wantedIp(node);
     if (helper === undefined || address === undefined) return undefined;
     const { connector, credentials } = this.#parts;
@@ -249,7 +249,7 @@ export class Reach {
   release(name: string): void {
     this.#kept.get(name)?.session.close();
     this.#kept.delete(name);
-    this.#justMet.delete(name);
+    this.#recentContacts.delete(name);
   }
 
   close(): void {
@@ -262,7 +262,7 @@ export class Reach {
     return !this.#isClosed && !isKnown && this.#parts.fingerprints?.has(name) !== true;
   }
 
-  #helperFor(name: string): { readonly node: string; readonly address: string } | undefined {
+  #findProxyNode(name: string): { readonly node: string; readonly address: string } | undefined {
     for (const plane of controlPlanes({ nodes: this.machines() })) {
       const kept = this.#kept.get(plane.name);
       if (plane.name !== name && kept?.mode === 'secure' && kept.via === undefined)
@@ -285,8 +285,8 @@ export class Reach {
 
   /** Checks a kept session with one cheap call, unless it has just been opened. */
   async #probe(name: string, kept: KeptSession, signal: AbortSignal): Promise<NodeConnection | undefined> {
-    const met = this.#justMet.get(name);
-    this.#justMet.delete(name);
+    const met = this.#recentContacts.get(name);
+    this.#recentContacts.delete(name);
     if (met !== undefined && monotonic(this.#parts.clock) - met.at < RECENT_CONTACT_MS)
       return this.#open(kept, met.status, met.links);
     try {
@@ -337,7 +337,7 @@ export class Reach {
       if (node !== undefined && this.#mayAdopt(node.name)) {
         this.#keep(node.name, this.#open(meeting, meeting.status));
         const { status, links } = meeting;
-        this.#justMet.set(node.name, { at: monotonic(this.#parts.clock), status, links });
+        this.#recentContacts.set(node.name, { at: monotonic(this.#parts.clock), status, links });
       } else meeting.session.close();
     }
   }
@@ -350,7 +350,7 @@ export class Reach {
   ): Promise<NodeConnection> {
     // If nothing listened last time, probe only the port. Waiting for a reboot takes many attempts, and a full one costs keys, TLS and a
     // session.
-    const before = this.#dark.get(address);
+    const before = this.#unreachableAddresses.get(address);
     if (before !== undefined && !isPatient) {
       const state = await this.#parts.probe.look(address, TALOS_API_PORT, signal);
       signal.throwIfAborted();
@@ -359,8 +359,9 @@ export class Reach {
       if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
     }
     const meeting = await this.#connectToMachine(node.name, address, signal, isPatient);
-    if (meeting.kind === 'closed' && meeting.reached.kind === 'unreachable') this.#dark.set(address, meeting);
-    else this.#dark.delete(address);
+    if (meeting.kind === 'closed' && meeting.reached.kind === 'unreachable')
+      this.#unreachableAddresses.set(address, meeting);
+    else this.#unreachableAddresses.delete(address);
     if (meeting.kind === 'closed') return meeting;
     const verdict = this.#judge(node, meeting.mode, address, meeting.identity);
     if (verdict.kind !== 'other') return this.#open(meeting, meeting.status, meeting.links);

@@ -1,7 +1,7 @@
 /** Compares the secrets in one node's config with the bundle. The result names secrets, and holds none. */
 import { createHash } from 'node:crypto';
 import { secretIn } from '../../secrets/bundle-notes.ts';
-import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
   encryptionKeysOf,
@@ -19,7 +19,7 @@ import { read, unread } from './observation.ts';
 export const bundleMatchFact: FactReaders<'bundleMatch'> = {
   async bundleMatch({ session, mode, options, bundle, wantedConfig }) {
     if (bundle === undefined) return unread('the cluster has no secrets bundle yet');
-    const held = mode === 'maintenance' ? undefined : await readHeldConfigs(session, options);
+    const held = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
     if (held === undefined) return unread('it has no config');
     const configs = [...new Set([held.active.text, (held.persistent ?? held.active).text])];
     return read(matchBundle(configs, bundle, wantedConfig?.config), 'MachineConfigs');

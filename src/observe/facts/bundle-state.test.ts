@@ -4,7 +4,7 @@ import { generateBundle } from '../../secrets/bundle.ts';
 import { beginRotation } from '../../secrets/rotation.ts';
 import type { SecretName } from '../../talos/secrets-bundle.ts';
 import { matchBundle } from './bundle-match.ts';
-import { judgeBundle, type BundleWitness } from './bundle-state.ts';
+import { judgeBundle, type NodeBundleEvidence } from './bundle-state.ts';
 
 const making = { now: new Date('2026-01-01'), random: systemRandom };
 const bundle = await generateBundle({ talos: 'v1.13.9', serviceAccountKey: 'ecdsa-p256', ...making });
@@ -14,17 +14,17 @@ function config(token = bundle.trustdinfo.token, acceptedCAs: readonly object[] 
   return JSON.stringify({ machine: { token, ca: { crt: bundle.certs.os.crt }, acceptedCAs } });
 }
 
-function closed(node: string, handshake?: BundleWitness['handshake']): BundleWitness {
+function closed(node: string, handshake?: NodeBundleEvidence['handshake']): NodeBundleEvidence {
   return { node, isControlPlane: node.startsWith('cp'), handshake, match: undefined };
 }
 
-function holds(node: string, configs = [config()], wanted = config()): BundleWitness {
+function holds(node: string, configs = [config()], wanted = config()): NodeBundleEvidence {
   return { ...closed(node, 'accepted'), match: matchBundle(configs, bundle, wanted) };
 }
 
 const [OTHER, SECOND_CA] = [config('other'), config(undefined, [{ crt: bundle.certs.etcd.crt }])];
 
-test.each<[SecretName, string, string, BundleWitness[]]>([
+test.each<[SecretName, string, string, NodeBundleEvidence[]]>([
   ['trustd-token', 'unknown', 'no node answers', [closed('cp-1')]],
   ['trustd-token', 'unknown', 'a patch sets it', [holds('cp-1', [OTHER], OTHER)]],
   ['trustd-token', 'current', 'only a worker differs', [holds('cp-1'), holds('w-1', [OTHER])]],

@@ -28,7 +28,7 @@ export interface BundleState {
   readonly copy?: string;
 }
 
-export interface BundleWitness {
+export interface NodeBundleEvidence {
   readonly node: string;
   readonly isControlPlane: boolean;
   /** The outcome of the TLS handshake with the bundle's Talos CA. Undefined for a node that is silent or in maintenance mode. */
@@ -36,7 +36,11 @@ export interface BundleWitness {
   readonly match: BundleMatch | undefined;
 }
 
-export function judgeBundle(file: string, bundle: SecretsBundle, witnesses: readonly BundleWitness[]): BundleState {
+export function judgeBundle(
+  file: string,
+  bundle: SecretsBundle,
+  witnesses: readonly NodeBundleEvidence[],
+): BundleState {
   const rotation = bundle.ichor?.rotation;
   const secrets = SECRET_NAMES.map((name): SecretState => {
     const holders = witnesses.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
@@ -55,7 +59,7 @@ export function judgeBundle(file: string, bundle: SecretsBundle, witnesses: read
  * The control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones belong to
  * another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half done.
  */
-function lockedOut(witnesses: readonly BundleWitness[]): readonly BundleWitness[] {
+function lockedOut(witnesses: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
   const planes = witnesses.filter(({ isControlPlane }) => isControlPlane);
   const isConfirmed = planes.some(
     ({ handshake, match }) => handshake === 'accepted' && !match?.strays.some(({ secret }) => secret === 'talos-ca'),

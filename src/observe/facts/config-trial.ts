@@ -1,5 +1,9 @@
 /** Detects whether a node runs its config in try mode, and whether it has reverted. */
-import { isInTryMode, readHeldConfigs, type HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import {
+  isInTryMode,
+  readActiveAndStoredConfigs,
+  type ActiveAndStoredConfigs,
+} from '../../talos-api/resources/machine-config.ts';
 import { wantedForm } from './config.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { readLinks } from './identity.ts';
@@ -26,7 +30,7 @@ export interface ConfigTrial {
 export const configTrialFact: FactReaders<'configTrial'> = {
   async configTrial({ session, mode, options, wantedConfig }) {
     if (mode === 'maintenance') return unread('in maintenance there is no config to fall back to');
-    const held = await readHeldConfigs(session, options);
+    const held = await readActiveAndStoredConfigs(session, options);
     if (held === undefined) return unread('it has no active config');
     const isOnTrial = isInTryMode(held);
     const isWanted = isOnTrial && triesWanted(held, wantedConfig, await readLinks(session, options));
@@ -35,7 +39,7 @@ export const configTrialFact: FactReaders<'configTrial'> = {
 };
 
 function triesWanted(
-  { active, persistent }: HeldConfigs,
+  { active, persistent }: ActiveAndStoredConfigs,
   wanted: WantedConfig | undefined,
   links: readonly ObservedLink[],
 ): boolean {

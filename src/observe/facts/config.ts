@@ -8,9 +8,9 @@ import { isRecord } from '../../spec/patch-facts.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
   isInTryMode,
-  readHeldConfigs,
+  readActiveAndStoredConfigs,
   readStoredMachineConfig,
-  type HeldConfigs as HeldMachineConfigs,
+  type ActiveAndStoredConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
 import { certifiedNames } from '../machine-config/certified-names.ts';
@@ -65,7 +65,7 @@ export async function readConfig(
   reading: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation | undefined> {
-  const held = await readHeldConfigs(session, options);
+  const held = await readActiveAndStoredConfigs(session, options);
   if (held === undefined) return undefined;
   const rebuiltFor = rebuildScopeIn(held.active.text);
   if (rebuiltFor === undefined) return compareHeld(session, held, reading, options);
@@ -93,7 +93,7 @@ async function compareHeld(
     gates.length > 0 && gates.every(({ part }) => active.includes(part)) ? { hasHeldParts: true as const } : {};
   // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
-    const unwanted = await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks });
+    const unwanted = await compareStagedConfig(held, { wanted: whole, running, digest, talos, links: readLinks });
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
   const { config, differences: all } = nearestComparison(running, wanted, await readLinks?.());
@@ -119,8 +119,10 @@ async function compareHeld(
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
-    ...(await storedParts(held, { wanted: whole, running, digest, talos, links: readLinks })),
-    ...(wanted.imageNeeds === undefined ? {} : await imageParts({ running, stored, wanted, talos: await talos() })),
+    ...(await compareStagedConfig(held, { wanted: whole, running, digest, talos, links: readLinks })),
+    ...(wanted.imageNeeds === undefined
+      ? {}
+      : await compareImageNeeds({ running, stored, wanted, talos: await talos() })),
   };
 }
 
@@ -153,7 +155,7 @@ interface StoredReading extends Omit<ConfigReading, 'links'> {
 }
 
 /** Compares the config stored for the next boot. Skipped in try mode, which reverts by itself. */
-async function storedParts(
+async function compareStagedConfig(
   held: HeldMachineConfigs,
   { wanted, running, digest, talos, links }: StoredReading,
 ): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored'>> {
@@ -180,7 +182,7 @@ export function wantedForm(running: string, wanted: WantedConfig, links: readonl
   return running === nearer.config ? nearer.config : nearestComparison(running, nearer, links).config;
 }
 
-interface Naming {
+interface AnnotationContext {
   readonly talos: string;
   readonly digest: Digest;
   readonly isDefault: IsDefault | undefined;
@@ -189,9 +191,12 @@ interface Naming {
   readonly wantedTalos: string | undefined;
 }
 
-const lastNamed = new WeakMap<readonly SettingDifference[], Naming & { readonly named: readonly ConfigDifference[] }>();
+const lastNamed = new WeakMap<
+  readonly SettingDifference[],
+  AnnotationContext & { readonly named: readonly ConfigDifference[] }
+>();
 
-function named(differences: readonly SettingDifference[], naming: Naming): readonly ConfigDifference[] {
+function named(differences: readonly SettingDifference[], naming: AnnotationContext): readonly ConfigDifference[] {
   const { talos, digest, isDefault, configs, wantedTalos = talos } = naming;
   const last = lastNamed.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
@@ -292,21 +297,21 @@ function compareForms(
     };
   };
   let nearest = compare(config);
-  if (weightOf(nearest) === 0) return nearest;
+  if (differenceScore(nearest) === 0) return nearest;
   // Pick the format that shares the most setting paths with the node. Edits do not skew this: they are in neither format, or not on the node.
   const places = new Set(settingIdsIn(running));
   const shared = ({ config: form }: Comparison): number =>
     settingIdsIn(form).filter((place) => places.has(place)).length;
   for (const form of older?.(running) ?? []) {
     const other = compare(form);
-    if (weightOf(other) === 0) return other;
-    if ((shared(other) - shared(nearest) || weightOf(nearest) - weightOf(other)) > 0) nearest = other;
+    if (differenceScore(other) === 0) return other;
+    if ((shared(other) - shared(nearest) || differenceScore(nearest) - differenceScore(other)) > 0) nearest = other;
   }
   return nearest;
 }
 
 /** Documents that only one side has weigh most, since they indicate a different config format. */
-function weightOf({ differences }: Comparison): number {
+function differenceScore({ differences }: Comparison): number {
   const counting = differences.filter(({ isInert }) => isInert !== true);
   const documents = counting.filter(({ path }) => path === '');
   return documents.length * DOCUMENT_WEIGHT + counting.length;
@@ -374,7 +379,7 @@ interface HeldConfigs {
   readonly talos: string;
 }
 
-async function imageParts({
+async function compareImageNeeds({
   running,
   stored,
   wanted,

@@ -15,7 +15,7 @@ import { readPartitionLabels } from './disks.ts';
 const ETCD_DATA = '/var/lib/etcd/member';
 
 /** Used instead of asking Kubernetes: without an etcd leader, every API request would time out. */
-export const NO_MAJORITY: Fact<never> = unread('etcd has lost its majority');
+export const NO_QUORUM_FACT: Fact<never> = unread('etcd has lost its majority');
 
 export async function readEtcd(
   session: TalosNodeSession,

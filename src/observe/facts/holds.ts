@@ -9,12 +9,12 @@ import { nodeIn, valueOf, type Observation } from './observation.ts';
 import { waveOf } from './waves.ts';
 
 /** Guards steps that reboot the node, restart one of its services or change its network. */
-export function whyNotDisrupted(cluster: Cluster, observation: Observation, node: string): string | undefined {
-  return whyNotUp(cluster, observation) ?? whyNotChanged(cluster, observation, node);
+export function whyDisruptionMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
+  return whyNotUp(cluster, observation) ?? whyChangeMustWait(cluster, observation, node);
 }
 
 /** Guards any config change. In an earlier run, this same change may have broken the canary or a node of an earlier wave. */
-export function whyNotChanged(cluster: Cluster, observation: Observation, node: string): string | undefined {
+export function whyChangeMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
   return whyCanaryHolds(cluster, observation) ?? whyWaveHolds(cluster, observation, node);
 }
 

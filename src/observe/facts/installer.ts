@@ -1,5 +1,5 @@
 /** Determines which installer wrote a node's system. */
-import { imageAt } from '../../catalog/kubernetes-upgrade.ts';
+import { retagImage } from '../../catalog/kubernetes-upgrade.ts';
 import { compareInstallers, isCustomInstaller, type InstallerVerdict } from '../../images/same-installer.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
@@ -47,6 +47,6 @@ function byConfig({ facts }: NodeObservation, wanted: string): InstallerState | 
   if (from === undefined) return { verdict: 'unknown' };
   // If the tag is a plain version, the node may have been upgraded since, so compare at the running version.
   const isOlderTag = /^v\d+\.\d+\.\d+$/.test(parseInstallerImage(from).talos ?? '') && !from.includes('@');
-  const isSame = compareInstallers(isOlderTag ? imageAt(from, talos) : from, wanted) === 'same';
+  const isSame = compareInstallers(isOlderTag ? retagImage(from, talos) : from, wanted) === 'same';
   return { verdict: isSame ? 'same' : 'unknown', from };
 }

@@ -8,11 +8,11 @@ import { staticPodStatusKind } from '../../talos-api/resources/kubernetes.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 
-export const STATIC_PARTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
-export type PartName = (typeof STATIC_PARTS)[number] | 'kubelet' | 'kube-proxy';
+export const STATIC_POD_COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+export type KubernetesComponentName = (typeof STATIC_POD_COMPONENTS)[number] | 'kubelet' | 'kube-proxy';
 
 export interface KubernetesComponentState {
-  readonly name: PartName;
+  readonly name: KubernetesComponentName;
   readonly wantedImage: string;
   /** Set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
   readonly runningImage?: string;
@@ -25,12 +25,12 @@ export interface KubernetesComponentState {
 export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
   async kubernetesParts({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no Kubernetes');
-    const statics = node?.role === 'worker' ? Promise.resolve([]) : staticParts(session, options);
+    const statics = node?.role === 'worker' ? Promise.resolve([]) : readStaticPodStates(session, options);
     const parts = await Promise.all([
       statics,
-      kubeletPart(session, options),
+      readKubeletState(session, options),
       // Only control planes have the kube-proxy config.
-      statics.then((found) => (found.length === 0 ? [] : proxyPart(session, options))),
+      statics.then((found) => (found.length === 0 ? [] : readKubeProxyState(session, options))),
     ]);
     return read(parts.flat(), 'StaticPods, StaticPodStatuses, KubeletSpecs, BootstrapManifestsConfigs');
   },
@@ -45,12 +45,12 @@ const COMPONENTS = {
   'kube-scheduler': 'scheduler',
 } as const;
 
-async function staticParts(
+async function readStaticPodStates(
   session: TalosNodeSession,
   options: CallOptions,
 ): Promise<readonly KubernetesComponentState[]> {
   const pods = await session.listResources(STATIC_PODS, options);
-  const parts = STATIC_PARTS.flatMap((name) => {
+  const parts = STATIC_POD_COMPONENTS.flatMap((name) => {
     const pod = pods.find(({ metadata }) => metadata.id === name);
     return pod === undefined
       ? []
@@ -72,7 +72,7 @@ async function staticParts(
   });
 }
 
-async function kubeletPart(
+async function readKubeletState(
   session: TalosNodeSession,
   options: CallOptions,
 ): Promise<readonly KubernetesComponentState[]> {
@@ -91,7 +91,7 @@ const MANIFESTS_CONFIG = {
   id: 'manifests',
 } as const;
 
-async function proxyPart(
+async function readKubeProxyState(
   session: TalosNodeSession,
   options: CallOptions,
 ): Promise<readonly KubernetesComponentState[]> {

@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { COMMANDS_DUE, GATES_DUE } from '../../kubernetes/gates/due-gates.ts';
 import { CORDONED_BY } from '../../kubernetes/drain/cordon.ts';
-import { formerPlaceOf } from '../../kubernetes/moved-node.ts';
+import { parsePreviousAddress } from '../../kubernetes/moved-node.ts';
 import { wantedIp } from '../../spec/model.ts';
 import {
   KUBERNETES_API_PORT,
@@ -166,7 +166,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
   const taints = node.taints.flatMap(({ key, effect }) =>
     effect === 'PreferNoSchedule' || key.startsWith('node.kubernetes.io/') ? [] : key,
   );
-  const formerPlace = formerPlaceOf(node.annotations);
+  const formerPlace = parsePreviousAddress(node.annotations);
   const cordonedAt = node.writers['unschedulable']?.at;
   const why = condition === undefined ? 'it has no Ready condition yet' : condition.message || condition.reason;
   return {

@@ -25,15 +25,18 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
     // kube-vip gets the VIP in the round in which the last control plane excludes it from its own addresses.
     const hasVip = hasKubeVip(cluster)
       ? planes.every(({ name }) => differencesOf(name)?.some((one) => excludes(host, one)) !== true)
-      : planes.some(({ name }) => differencesOf(name)?.some(bringsVip) === false);
-    return hasVip ? undefined : { why: `it follows when a control plane has the VIP ${host}`, holds: leadsToEndpoint };
+      : planes.some(({ name }) => differencesOf(name)?.some(addsVip) === false);
+    return hasVip
+      ? undefined
+      : { why: `it follows when a control plane has the VIP ${host}`, holds: dependsOnNewEndpoint };
   }
   const owner = planes.find((node) => wantedIp(node) === host);
   const seen = owner && nodeIn(observation, owner.name);
   if (seen === undefined || addressesOf(seen)?.includes(host) === true) return undefined;
   return {
     why: `it follows when ${seen.node} has the address ${host}, the new endpoint`,
-    holds: (difference) => leadsToEndpoint(difference) || (isVipChange(difference) && difference.change === 'removed'),
+    holds: (difference) =>
+      dependsOnNewEndpoint(difference) || (isVipChange(difference) && difference.change === 'removed'),
   };
 }
 
@@ -51,7 +54,7 @@ export function isIssuerChange(difference: ConfigDifference): boolean {
     : document === 'KubeServiceAccountConfig' && path === 'issuer.issuerURL';
 }
 
-function leadsToEndpoint(difference: ConfigDifference): boolean {
+function dependsOnNewEndpoint(difference: ConfigDifference): boolean {
   const { path, change } = difference;
   const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
   return dropsName || isEndpointChange(difference) || isIssuerChange(difference);
@@ -61,7 +64,7 @@ function excludes(vip: string, { path, to = '' }: ConfigDifference): boolean {
   return /\b(validSubnets|advertisedSubnets)\b/.test(path) && to.includes(`!${vip}/`);
 }
 
-function bringsVip(difference: ConfigDifference): boolean {
+function addsVip(difference: ConfigDifference): boolean {
   return isVipChange(difference) && difference.change !== 'removed';
 }
 

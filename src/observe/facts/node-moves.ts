@@ -24,12 +24,12 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
     if (to === undefined) {
       const from = observed.reached.address;
       if (former !== undefined) return [{ node, observed, from: former, isBegun: true }];
-      return givesUp(observed, from) ? [{ node, observed, from, isBegun: false }] : [];
+      return removesAddress(observed, from) ? [{ node, observed, from, isBegun: false }] : [];
     }
     if (addresses.includes(to)) {
       const noted = valueOf(observed.facts.kubernetesNode)?.formerPlace?.address;
       const from =
-        former ?? (noted !== undefined && noted !== to && platformHolding(observed, noted) ? noted : undefined);
+        former ?? (noted !== undefined && noted !== to && platformAddressSource(observed, noted) ? noted : undefined);
       return from === undefined ? [] : [{ node, observed, from, to, isBegun: true }];
     }
     const config = valueOf(observed.facts.config);
@@ -40,7 +40,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
 }
 
 /** Whether the cluster file removes this static address, alone or with Ichor's whole link document. */
-function givesUp({ facts }: NodeObservation, address: string): boolean {
+function removesAddress({ facts }: NodeObservation, address: string): boolean {
   return (valueOf(facts.config)?.differences ?? []).some(
     ({ document, path, from = '', change, mayGo }) =>
       change === 'removed' &&
@@ -67,7 +67,7 @@ export function formerAddress(observed: NodeObservation): string | undefined {
 }
 
 /** The source besides the config that gives the node this address, if Ichor can change that source. */
-export function platformHolding({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
+export function platformAddressSource({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
   if (valueOf(facts.metaNetwork)?.addresses.includes(address) === true) return 'META';
   const machine = valueOf(facts.virtualMachine);
   if (machine?.kind !== 'there' || !machine.isOurs || machine.isCopy === true) return undefined;

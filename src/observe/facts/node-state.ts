@@ -53,16 +53,16 @@ export function etcdAlarms({ nodes }: Pick<Observation, 'nodes'>): readonly Etcd
 }
 
 /** The tolerated clock skew between two machines. */
-const CLOCKS_APART_MS = 10_000;
+const MAX_CLOCK_SKEW_MS = 10_000;
 
 /**
  * If the node still belongs to a previous cluster, returns when it joined. That is so if its kubelet has joined but has no Node, and both the
  * kubelet's certificate and its start predate the current cluster. Undefined otherwise, or if unknown.
  */
-export function earlierCluster(observed: NodeObservation): number | undefined {
+export function previousClusterJoinTime(observed: NodeObservation): number | undefined {
   const kubelet = valueOf(observed.facts.kubelet);
   if (kubelet?.joinedAt == null || kubelet.clusterBornAt === undefined) return undefined;
-  const isOlder = Math.max(kubelet.joinedAt, kubelet.startedAt) < kubelet.clusterBornAt - CLOCKS_APART_MS;
+  const isOlder = Math.max(kubelet.joinedAt, kubelet.startedAt) < kubelet.clusterBornAt - MAX_CLOCK_SKEW_MS;
   return isOlder ? kubelet.joinedAt : undefined;
 }
 

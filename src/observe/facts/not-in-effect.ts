@@ -28,7 +28,7 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
     const parts = await Promise.all([
       kernelParameters(session, options),
       kubeletSettings(session, options),
-      restarted(session, services, options),
+      servicesAwaitingRestart(session, services, options),
       node?.role === 'worker' ? [] : staticPods(session, options),
     ]);
     return read(
@@ -139,7 +139,7 @@ function isZero(value: unknown): boolean {
 }
 
 /** Checks the services that must restart when their config changes. */
-async function restarted(
+async function servicesAwaitingRestart(
   session: TalosNodeSession,
   services: readonly ServiceInfo[],
   options: CallOptions,

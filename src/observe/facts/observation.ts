@@ -7,7 +7,7 @@ import type { BalancerReport } from '../../kubernetes/balancer-look.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';
-import type { FormerPlace } from '../../kubernetes/moved-node.ts';
+import type { PreviousAddress } from '../../kubernetes/moved-node.ts';
 import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
@@ -463,7 +463,7 @@ export interface KubernetesNodeObservation {
   /** The recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;
   /** The address and boot id recorded before an address change. */
-  readonly formerPlace?: FormerPlace;
+  readonly formerPlace?: PreviousAddress;
   /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */
   readonly taints?: readonly string[];
   /** When the Node was cordoned, if known, in milliseconds since the epoch. */

@@ -1,5 +1,5 @@
 /** How far a node is in each rotation of this run. */
-import { readHeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import { hasOverlap, stageOf, type Stage } from '../machine-config/secret-stages.ts';
 import type { FactReaders } from './fact-reader.ts';
@@ -11,7 +11,7 @@ import { hasKubeSpan } from '../../talos/effective/effective-config.ts';
 export const rotationFact: FactReaders<'rotation'> = {
   async rotation({ session, mode, options, secretChanges, wantedConfig }) {
     if (secretChanges === undefined) return unread('this run rotates no secret');
-    const held = mode === 'maintenance' ? undefined : await readHeldConfigs(session, options);
+    const held = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
     if (held === undefined) return unread('it has no config');
     const [active, persistent] = [held.active.text, (held.persistent ?? held.active).text];
     const secrets = secretChanges.flatMap((change) => {

@@ -30,7 +30,7 @@ export async function readVolumes(session: TalosNodeSession, options: CallOption
   // Skip Talos' internal directories, overlays and links, whose ids are paths.
   const declared = statuses.filter(({ id }) => !id.startsWith('/')).map((status) => volumeOf(status, table));
   const known = new Set(declared.map(({ id }) => id));
-  return [...declared, ...partitions.flatMap((partition) => leftOver(partition, known, table))];
+  return [...declared, ...partitions.flatMap((partition) => undeclaredVolume(partition, known, table))];
 }
 
 interface Table extends PartitionTable {
@@ -93,7 +93,11 @@ function roomOf(
 }
 
 /** Reports a partition whose volume is no longer declared. Its data is still there. */
-function leftOver(partition: DiscoveredVolume, known: ReadonlySet<string>, table: Table): readonly ObservedVolume[] {
+function undeclaredVolume(
+  partition: DiscoveredVolume,
+  known: ReadonlySet<string>,
+  table: Table,
+): readonly ObservedVolume[] {
   const { partitionLabel: label, content, sizeBytes } = partition;
   if (!/^[urs]-/.test(label) || known.has(label)) return [];
   const location = partition.devPath || undefined;

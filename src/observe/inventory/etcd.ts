@@ -33,7 +33,7 @@ export function etcdOf(observation: Observation): EtcdInventory {
   });
   const voters = members.filter(({ self }) => !self.learner);
   const lives =
-    members[0] === undefined ? livesElsewhere(observation) : `etcd runs, and ${members[0].node} is a member`;
+    members[0] === undefined ? evidenceOfEtcdElsewhere(observation) : `etcd runs, and ${members[0].node} is a member`;
   const holder = nodes.find(hasEtcd)?.node;
   const listOf = (name: string): readonly EtcdMember[] => members.find(({ node }) => node === name)?.members ?? [];
   const isSeen = (member: EtcdMember): boolean =>
@@ -49,7 +49,7 @@ export function etcdOf(observation: Observation): EtcdInventory {
   };
 }
 
-function livesElsewhere({ kubernetes, others = [] }: Observation): string | undefined {
+function evidenceOfEtcdElsewhere({ kubernetes, others = [] }: Observation): string | undefined {
   if (kubernetes.kind === 'read') return `the Kubernetes API answers at ${kubernetes.value.server}`;
   const holder = others.find(({ etcd }) => etcd !== undefined && etcd.kind !== 'none');
   if (holder === undefined) return undefined;

@@ -157,7 +157,7 @@ function textsOf(config: string): ReadonlyMap<string, string> {
   return new Map(texts.map((text, index) => [names[index] ?? '', text.endsWith('\n') ? text : `${text}\n`]));
 }
 
-type Take = (difference: SettingDifference) => boolean;
+type AcceptDifference = (difference: SettingDifference) => boolean;
 
 interface Configs {
   readonly running: string;
@@ -166,7 +166,7 @@ interface Configs {
 }
 
 /** Returns the documents changed by the accepted differences. An undefined value means that the document is removed. */
-function walkConfigs({ running, wanted, ephemeral }: Configs, take: Take): ReadonlyMap<string, unknown> {
+function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDifference): ReadonlyMap<string, unknown> {
   const before = withWantedEphemerals(parseConfig(running), { wanted, ephemeral });
   const after = parseConfig(wanted);
   const changed = new Map<string, unknown>();
@@ -200,7 +200,7 @@ interface SettingPath {
 type Sides = readonly [running: unknown, wanted: unknown];
 
 /** Returns the resulting value, which is `running` itself if no difference was accepted. */
-function walk(place: SettingPath, [running, wanted]: Sides, take: Take): unknown {
+function walk(place: SettingPath, [running, wanted]: Sides, take: AcceptDifference): unknown {
   if (isSameValue(running, wanted)) return running;
   const isWhole = isEmptySetting(running) || isEmptySetting(wanted);
   if (!isWhole && mayBeMap(running) && mayBeMap(wanted)) return walkMap(place, [running, wanted], take);
@@ -212,7 +212,7 @@ function walk(place: SettingPath, [running, wanted]: Sides, take: Take): unknown
   return take(difference(place, change, [running, wanted])) ? wanted : running;
 }
 
-function walkMap(place: SettingPath, sides: Sides, take: Take): unknown {
+function walkMap(place: SettingPath, sides: Sides, take: AcceptDifference): unknown {
   const [running, wanted] = [fieldsOf(sides[0]), fieldsOf(sides[1])];
   const entries = new Map(Object.entries(running));
   let isChanged = false;
@@ -234,7 +234,7 @@ function walkList(
   place: SettingPath,
   running: readonly unknown[],
   wanted: readonly unknown[],
-  take: Take,
+  take: AcceptDifference,
 ): readonly unknown[] | undefined {
   const before = running.map(entryKey);
   const after = wanted.map(entryKey);

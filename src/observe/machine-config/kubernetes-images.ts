@@ -1,27 +1,27 @@
 /** Locates the images and arguments of Kubernetes components in a machine config, in any Talos version's format. */
-import { imageAt, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
-interface ImagePlace {
+interface ImageLocation {
   /** The path in the v1alpha1 document. */
   readonly path: readonly [string, string];
   readonly kind: string;
 }
 
-const PLACES = {
+const IMAGE_LOCATIONS = {
   'kube-apiserver': { path: ['cluster', 'apiServer'], kind: 'KubeAPIServerConfig' },
   'kube-controller-manager': { path: ['cluster', 'controllerManager'], kind: 'KubeControllerManagerConfig' },
   'kube-scheduler': { path: ['cluster', 'scheduler'], kind: 'KubeSchedulerConfig' },
   'kube-proxy': { path: ['cluster', 'proxy'], kind: 'KubeProxyConfig' },
   kubelet: { path: ['machine', 'kubelet'], kind: 'KubeletConfig' },
-} as const satisfies Record<string, ImagePlace>;
+} as const satisfies Record<string, ImageLocation>;
 
-export type ImagePart = keyof typeof PLACES;
-const PARTS: readonly ImagePart[] = [
+export type ImageComponent = keyof typeof IMAGE_LOCATIONS;
+const PARTS: readonly ImageComponent[] = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
@@ -33,7 +33,7 @@ const PARTS: readonly ImagePart[] = [
 export function kubernetesImages(config: string): ReadonlyMap<string, string> {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   return new Map(
-    Object.entries(PLACES).flatMap(([part, place]) => {
+    Object.entries(IMAGE_LOCATIONS).flatMap(([part, place]) => {
       const image = sectionsAt(documents, place).flatMap((section) => textField(section, 'image') ?? [])[0];
       return image === undefined ? [] : [[part, image] as const];
     }),
@@ -42,8 +42,8 @@ export function kubernetesImages(config: string): ReadonlyMap<string, string> {
 
 /** The `extraArgs` of etcd or of a Kubernetes component. */
 export function extraArgsIn(config: string, component: string): Fields {
-  const places: Readonly<Record<string, ImagePlace>> = {
-    ...PLACES,
+  const places: Readonly<Record<string, ImageLocation>> = {
+    ...IMAGE_LOCATIONS,
     etcd: { path: ['cluster', 'etcd'], kind: 'EtcdMemberConfig' },
   };
   const place = places[component];
@@ -51,15 +51,18 @@ export function extraArgsIn(config: string, component: string): Fields {
   return Object.fromEntries(sections.flatMap((section) => Object.entries(fieldsOf(section['extraArgs']))));
 }
 
-function sectionsAt(documents: readonly Fields[], { path, kind }: ImagePlace): readonly Fields[] {
+function sectionsAt(documents: readonly Fields[], { path, kind }: ImageLocation): readonly Fields[] {
   return documents.map((document) =>
     document['kind'] === kind ? document : fieldsOf(fieldsOf(document[path[0]])[path[1]]),
   );
 }
 
 /** Whether the difference changes this component's image. */
-export function isImageOf(part: ImagePart, { document, path }: Pick<ConfigDifference, 'document' | 'path'>): boolean {
-  const place: ImagePlace = PLACES[part];
+export function isImageOf(
+  part: ImageComponent,
+  { document, path }: Pick<ConfigDifference, 'document' | 'path'>,
+): boolean {
+  const place: ImageLocation = IMAGE_LOCATIONS[part];
   return document === 'v1alpha1'
     ? path === `${place.path.join('.')}.image`
     : document === place.kind && path === 'image';
@@ -94,7 +97,8 @@ export function withKubernetesAtMost(config: string, version: string): string {
   let text = config;
   for (const image of kubernetesImages(config).values()) {
     const own = imageVersion(image);
-    if (own !== undefined && compareVersions(own, version) > 0) text = text.replaceAll(image, imageAt(image, version));
+    if (own !== undefined && compareVersions(own, version) > 0)
+      text = text.replaceAll(image, retagImage(image, version));
   }
   return text;
 }

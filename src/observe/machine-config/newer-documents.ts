@@ -7,14 +7,14 @@ import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Patch } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
-import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
+import { disablesDefaultDhcp } from '../../talos/effective/entries.ts';
 
 /**
  * Whether this kind can be added to an older config. Link documents cannot mix with legacy fields, and the 1.14 documents replace older
  * settings (see `mixed-words.ts`).
  */
 function canJoinOlderConfig(kind: string, older: TalosMinor): boolean {
-  const isOfLinks = endsDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
+  const isOfLinks = disablesDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
   return !isOfLinks && !documentTable(older).kinds.has(kind) && documentTable('1.13').kinds.has(kind);
 }
 
@@ -30,13 +30,13 @@ function deletesUnknown(document: string, older: TalosMinor): boolean {
   return kind === 'KubeletConfig' && $patch === 'delete' && !documentTable(older).kinds.has(kind);
 }
 
-export interface PartedPatches {
+export interface SplitPatches {
   /** The patches without the newer documents. */
   readonly patches: readonly Patch[];
   readonly newerKinds: ReadonlySet<string>;
 }
 
-export function splitNewerDocuments(all: readonly Patch[], older: TalosMinor): PartedPatches {
+export function splitNewerDocuments(all: readonly Patch[], older: TalosMinor): SplitPatches {
   const newerKinds = new Set<string>();
   const patches = all.flatMap((patch) => {
     const documents = patch.text.split(SEPARATOR).filter((text) => text.trim() !== '');

@@ -37,7 +37,7 @@ function redacted(keys: readonly string[], value: unknown, hidden: readonly stri
 }
 
 /** The redacted paths, which cannot be compared, such as `machine.token`. All entries of a list share one path. */
-export function secretPlaces(config: string): readonly string[] {
+export function redactedPaths(config: string): readonly string[] {
   const places = new Set<string>();
   const walk = (name: string, keys: readonly string[], value: unknown): void => {
     if (value === SECRET) places.add([name, keys.join('.')].filter((part) => part !== '').join(' '));

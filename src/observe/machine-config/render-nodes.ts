@@ -1,7 +1,7 @@
 /** Renders the nodes' machine configs: plans each node's image, then generates its config. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { IchorError } from '../../base/errors.ts';
-import { earlierReleases, isBeyondTables, tablesOf } from '../../catalog/versions.ts';
+import { earlierReleases, isBeyondTables, releaseWithTables } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
 import { once } from '../../base/once.ts';
@@ -93,7 +93,7 @@ function earlierForms(
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
-      const { patches, newerKinds } = splitNewerDocuments(node.patches, tablesOf(talos).minor);
+      const { patches, newerKinds } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
       const forms = formsOf(
         renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
       );

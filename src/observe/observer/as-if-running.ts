@@ -14,7 +14,7 @@ import {
 import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { STATIC_PARTS, type KubernetesComponentState } from '../facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS, type KubernetesComponentState } from '../facts/kubernetes-parts.ts';
 import { factsUnread } from './node-facts.ts';
 import { addonsAsIfRunning } from './offline-addons.ts';
 
@@ -40,13 +40,13 @@ export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFi
   return { v: 1, at, nodes: seen, kubernetes: read(kubernetes, SOURCE), platform: addonsAsIfRunning(cluster, SOURCE) };
 }
 
-interface Surrounding {
+interface SyntheticNodeInput {
   readonly members: readonly EtcdMember[];
   readonly image: WantedImage | undefined;
   readonly config: string;
 }
 
-function running(node: NodeSpec, { members, image, config }: Surrounding): NodeObservation {
+function running(node: NodeSpec, { members, image, config }: SyntheticNodeInput): NodeObservation {
   const address = wantedIp(node) ?? '';
   const self = members.find(({ hostname }) => hostname === node.name);
   return {
@@ -65,7 +65,7 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
       notInEffect: read([], SOURCE),
       ineffective: read([], SOURCE),
       nodeDrift: read([], SOURCE),
-      kubernetesParts: read(partsOf(node, config), SOURCE),
+      kubernetesParts: read(componentStates(node, config), SOURCE),
       kubernetesNode: read({ ...nodeOf(node), installer: { image: image?.installer, talos: node.talos } }, SOURCE),
       ...(address === '' ? {} : { addresses: read([`${address}/32`], SOURCE) }),
       ...(self === undefined
@@ -76,9 +76,10 @@ function running(node: NodeSpec, { members, image, config }: Surrounding): NodeO
 }
 
 /** The components' flags are omitted, since only a running node knows all of them. */
-function partsOf({ role }: NodeSpec, config: string): readonly KubernetesComponentState[] {
+function componentStates({ role }: NodeSpec, config: string): readonly KubernetesComponentState[] {
   const images = kubernetesImages(config);
-  const names = role === 'worker' ? (['kubelet'] as const) : ([...STATIC_PARTS, 'kubelet', 'kube-proxy'] as const);
+  const names =
+    role === 'worker' ? (['kubelet'] as const) : ([...STATIC_POD_COMPONENTS, 'kubelet', 'kube-proxy'] as const);
   return names.flatMap((name) => {
     const image = images.get(name);
     return image === undefined ? [] : { name, wantedImage: image, runningImage: image, isReady: true };

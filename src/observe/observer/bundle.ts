@@ -2,7 +2,7 @@
 import { optional } from '../../base/record.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { judgeBundle, outdatedSecrets, type BundleState, type BundleWitness } from '../facts/bundle-state.ts';
+import { judgeBundle, outdatedSecrets, type BundleState, type NodeBundleEvidence } from '../facts/bundle-state.ts';
 import { valueOf, type NodeFacts, type Reached } from '../facts/observation.ts';
 import type { ObserveParts } from './cluster-observer.ts';
 import { isFullObservation, type ObservationPass } from './further-looks.ts';
@@ -15,7 +15,7 @@ export interface ComparedNode {
   readonly facts: Pick<NodeFacts, 'bundleMatch'>;
 }
 
-const HANDSHAKES: Partial<Record<Reached['kind'], BundleWitness['handshake']>> = {
+const HANDSHAKES: Partial<Record<Reached['kind'], NodeBundleEvidence['handshake']>> = {
   secure: 'accepted',
   foreign: 'refused',
 };

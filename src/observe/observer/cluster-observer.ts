@@ -11,7 +11,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { optional } from '../../base/record.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { NO_MAJORITY } from '../facts/etcd.ts';
+import { NO_QUORUM_FACT } from '../facts/etcd.ts';
 import { hasLostLeader } from '../facts/node-state.ts';
 import { readInstallerPull } from '../facts/install.ts';
 import { KubeletReader } from './kubelet.ts';
@@ -36,7 +36,7 @@ import type { NodeEventFeed, Observer, ObserveRequest } from './observer.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { withOwnSignal } from './child-signal.ts';
 import type { NodeConnection, OpenConnection } from '../discovery/node-connection.ts';
-import { Reach, type ReachParts } from '../discovery/node-sessions.ts';
+import { NodeSessions, type NodeSessionsOptions } from '../discovery/node-sessions.ts';
 import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
 import { readOnce } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
@@ -44,9 +44,9 @@ import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts'
 import { CLOCKS_APART } from '../discovery/connect.ts';
 import { readIsUpgradeBoot } from '../facts/boot-fallback.ts';
 
-export interface ObserveParts extends ReachParts {
+export interface ObserveParts extends NodeSessionsOptions {
   /** The connections to the machines, if they were opened before; the observer closes them. */
-  readonly reach?: Reach;
+  readonly reach?: NodeSessions;
   readonly kubernetes: KubernetesConnector;
   readonly kubernetesCredentials: KubernetesCredentials;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
@@ -64,7 +64,7 @@ export interface ObserveParts extends ReachParts {
 
 /** Sessions are kept between observations; `close` ends them. */
 export interface LiveObserver extends Observer {
-  readonly reach: Reach;
+  readonly reach: NodeSessions;
   readonly kubernetes: KubernetesReader;
   /** The caching connection from the node's last full observation. Available once, and only right after that observation. */
   justRead(node: string): OpenConnection | undefined;
@@ -73,7 +73,7 @@ export interface LiveObserver extends Observer {
 }
 
 export function createObserver(parts: ObserveParts): LiveObserver {
-  const reach = parts.reach ?? new Reach(parts);
+  const reach = parts.reach ?? new NodeSessions(parts);
   const kubernetes = new KubernetesReader(parts.kubernetes, parts.kubernetesCredentials, parts.clock);
   const watch = new NodeWatch({ clock: parts.clock, sessionOf: (node) => reach.secureSessionOf(node) });
   const kubelets = new KubeletReader({ reach, kubernetes, clock: parts.clock });
@@ -98,9 +98,9 @@ export function createObserver(parts: ObserveParts): LiveObserver {
 type Unreachable = Reached & { readonly kind: 'unreachable' };
 
 /** Allows for one lost SYN, resent after a second (RFC 6298), so that it is not mistaken for a firewall. */
-const PORT_PATIENCE_MS = 3_000;
+const PORT_PROBE_TIMEOUT_MS = 3_000;
 
-function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
+function follow(reach: NodeSessions, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
   const specs = reach.machines().filter((node) => nodes.includes(node.name));
   const heard = specs.map((node) => watch.follow(node));
   return {
@@ -116,7 +116,7 @@ function follow(reach: Reach, watch: NodeWatch, nodes: readonly string[]): NodeE
 
 interface Reader {
   readonly parts: ObserveParts;
-  readonly reach: Reach;
+  readonly reach: NodeSessions;
   readonly kubernetes: KubernetesReader;
   readonly kubelets: KubeletReader;
   readonly looks: RecentReads;
@@ -128,13 +128,13 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
   const startedAt = monotonic(clock);
   const limiter = createLimiter(parallel);
   const { others } = request;
-  const visit = (spec: MachineSpec): Visit => {
+  const visit = (spec: MachineSpec): NodeReadContext => {
     const own = others === undefined || others.than === spec.name ? request : { ...request, facts: others.facts };
     return { reader, spec, request: own, signal };
   };
   const specs = reader.reach.machines().filter((node) => request.nodes.includes(node.name));
   const [direct, machines] = await Promise.all([
-    Promise.all(specs.map((node) => limiter.run(() => observeFollowed(visit(node))))),
+    Promise.all(specs.map((node) => limiter.run(() => observeWithBootEvents(visit(node))))),
     Promise.all(specs.map((node) => limiter.run(() => observeMachine(visit(node))))),
   ]);
   const nodes = await Promise.all(specs.map((spec, index) => retryUnreachable(visit(spec), direct[index])));
@@ -161,7 +161,7 @@ interface PartialObservation {
 
 /** Adds the machine's Node, and the facts that depend on it. */
 async function withNode(
-  { reader, spec, request, signal }: Visit,
+  { reader, spec, request, signal }: NodeReadContext,
   { seen, kubernetes, startedAt }: PartialObservation,
 ): Promise<NodeObservation> {
   if (!request.facts.includes('kubernetesNode')) return seen;
@@ -197,7 +197,7 @@ async function observeKubernetes(
     return reached.kind === 'secure' ? [reached.address] : [];
   });
   const leaderless = observed.filter(hasLostLeader).length;
-  if (leaderless > 0 && leaderless === addresses.length) return NO_MAJORITY;
+  if (leaderless > 0 && leaderless === addresses.length) return NO_QUORUM_FACT;
   const first = await reader.kubernetes.read(addresses, signal);
   if (first.kind === 'read' || !observed.some(({ facts }) => valueOf(facts.apiServer)?.isReady === true)) return first;
   // An API server has just passed `/readyz`, so the failure was transient. Retry once.
@@ -210,7 +210,7 @@ function listedSpec({ parts }: Reader, spec: MachineSpec): NodeSpec | undefined 
 }
 
 /** The inputs for one observation of one node. */
-interface Visit {
+interface NodeReadContext {
   readonly reader: Reader;
   readonly spec: MachineSpec;
   readonly request: ObserveRequest;
@@ -218,7 +218,7 @@ interface Visit {
 }
 
 /** Observes the node, and adds the events of its install or first boot, which stay known after it stops answering. */
-async function observeFollowed(visit: Visit): Promise<NodeObservation> {
+async function observeWithBootEvents(visit: NodeReadContext): Promise<NodeObservation> {
   const { reader, spec, request } = visit;
   const seen = await observeNode(visit);
   const session = seen.reached.kind === 'secure' ? reader.reach.secureSessionOf(spec.name) : undefined;
@@ -229,7 +229,7 @@ async function observeFollowed(visit: Visit): Promise<NodeObservation> {
   return request.facts.includes('install') ? withInstall(visit, whole) : whole;
 }
 
-async function withInstall({ reader, spec, signal }: Visit, seen: NodeObservation): Promise<NodeObservation> {
+async function withInstall({ reader, spec, signal }: NodeReadContext, seen: NodeObservation): Promise<NodeObservation> {
   const session = seen.reached.kind === 'secure' ? reader.reach.secureSessionOf(spec.name) : undefined;
   const isInstalling = valueOf(seen.facts.systemDisk) === null;
   if (session !== undefined && isInstalling) reader.sequences.follow(spec.name, session);
@@ -243,7 +243,7 @@ async function withInstall({ reader, spec, signal }: Visit, seen: NodeObservatio
   return { ...seen, facts: { ...seen.facts, install: read(install, 'Events, log of machined') } };
 }
 
-async function observeNode(visit: Visit): Promise<NodeObservation> {
+async function observeNode(visit: NodeReadContext): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const recent = request.recentWillDo === true ? reader.looks.recent(spec.name) : undefined;
   // Reuse the recent connection only if its session is still open.
@@ -253,7 +253,12 @@ async function observeNode(visit: Visit): Promise<NodeObservation> {
   return { node: spec.name, reached: connection.reached, facts: factsUnread(connection.reached.why) };
 }
 
-async function observeMachine({ reader, spec, request, signal }: Visit): Promise<NodeFacts['virtualMachine']> {
+async function observeMachine({
+  reader,
+  spec,
+  request,
+  signal,
+}: NodeReadContext): Promise<NodeFacts['virtualMachine']> {
   const { machines } = reader.parts;
   if (!request.facts.includes('virtualMachine')) return unread(NOT_ASKED);
   const node = spec.proxmox?.api === undefined ? undefined : listedSpec(reader, spec);
@@ -267,7 +272,7 @@ async function observeMachine({ reader, spec, request, signal }: Visit): Promise
 }
 
 /** Retries an unreachable node through a reachable control plane. */
-async function retryUnreachable(visit: Visit, seen: NodeObservation | undefined): Promise<NodeObservation> {
+async function retryUnreachable(visit: NodeReadContext, seen: NodeObservation | undefined): Promise<NodeObservation> {
   if (seen === undefined) return observeNode(visit);
   if (seen.reached.kind !== 'unreachable' || visit.request.effort !== 'thorough') return seen;
   const [connection, silent] = await Promise.all([
@@ -280,21 +285,28 @@ async function retryUnreachable(visit: Visit, seen: NodeObservation | undefined)
 }
 
 /** A timeout on an open port may only mean that the node or this computer is slow, so retry with longer timeouts. */
-async function retrySlow({ reader, spec, signal }: Visit, reached: Reached): Promise<NodeConnection | undefined> {
+async function retrySlow(
+  { reader, spec, signal }: NodeReadContext,
+  reached: Reached,
+): Promise<NodeConnection | undefined> {
   if (reached.kind !== 'unreachable' || reached.code !== 'deadline') return undefined;
   const open = reached.ports?.find(({ state }) => state === 'open');
   return open && reader.reach.reachPatiently(spec.name, open.address, signal);
 }
 
 /** Probes the ports to tell a firewall from a powered-off machine or a missing route. */
-async function probePorts(visit: Visit, seen: NodeObservation, reached: Unreachable): Promise<NodeObservation> {
+async function probePorts(
+  visit: NodeReadContext,
+  seen: NodeObservation,
+  reached: Unreachable,
+): Promise<NodeObservation> {
   const { reader, spec, signal } = visit;
   const places = [...new Set([...reader.reach.placesOf(spec.name), ...reached.tried])];
   const ports = await Promise.all(
     places.map(async (address) => ({
       address,
       port: TALOS_API_PORT,
-      state: await reader.parts.probe.look(address, TALOS_API_PORT, signal, PORT_PATIENCE_MS),
+      state: await reader.parts.probe.look(address, TALOS_API_PORT, signal, PORT_PROBE_TIMEOUT_MS),
     })),
   );
   signal.throwIfAborted();
@@ -302,7 +314,7 @@ async function probePorts(visit: Visit, seen: NodeObservation, reached: Unreacha
 }
 
 /** Reads the facts, and keeps the caching connection for callers that need more right afterwards. */
-async function readAndCache(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
+async function readAndCache(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
   const remembering = { ...connection, session: readOnce(connection.session) };
   const seen = await readThrough(visit, remembering);
   const { facts } = visit.request;
@@ -311,7 +323,7 @@ async function readAndCache(visit: Visit, connection: OpenConnection): Promise<N
   return seen;
 }
 
-async function readThrough(visit: Visit, connection: OpenConnection): Promise<NodeObservation> {
+async function readThrough(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const { rendered, digest } = reader.parts;
   const wantedConfig = rendered.get(spec.name);

@@ -29,8 +29,8 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
       const wasSent = ({ place, isDefault }: PlacedDifference): boolean =>
         isDefault !== true && !isRecorded(node) && sent.has(sentMark(node.node, place.slice(0, MARK_DIGITS)));
       if (known === undefined && !prunes) return undecided(node, wasSent);
-      const recorded = historyOf(node, known?.record);
-      const history = (difference: PlacedDifference): History =>
+      const recorded = settingProvenance(node, known?.record);
+      const history = (difference: PlacedDifference): SettingProvenance =>
         wasSent(difference) ? REMOVABLE : recorded(difference);
       return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : REMOVABLE) : history);
     });
@@ -42,31 +42,31 @@ function undecided(node: NodeObservation, wasSent: (difference: PlacedDifference
   const { config } = node.facts;
   if (config.kind === 'unread') return node;
   const differences = config.value.differences.map((one) =>
-    !isUnasked(one) ? one : wasSent(one) ? marked(one, REMOVABLE) : { ...one, isUndecided: true as const },
+    !isUnasked(one) ? one : wasSent(one) ? withProvenance(one, REMOVABLE) : { ...one, isUndecided: true as const },
   );
   return { ...node, facts: { ...node.facts, config: read({ ...config.value, differences }, config.source) } };
 }
 
 type PlacedDifference = ConfigDifference & { readonly place: string };
-type History = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
+type SettingProvenance = Pick<ConfigDifference, 'mayGo' | 'wasFound'> & {
   /** The setting is removed only because of `--prune`; the file may never have had it. */
   readonly isPruned?: true;
 };
 
-export const REMOVABLE: History = { mayGo: true };
-const PRUNED: History = { mayGo: true, isPruned: true };
-const FOUND: History = { wasFound: true };
-export const ADDED_ON_NODE: History = {};
+export const REMOVABLE: SettingProvenance = { mayGo: true };
+const PRUNED: SettingProvenance = { mayGo: true, isPruned: true };
+const FOUND: SettingProvenance = { wasFound: true };
+export const ADDED_ON_NODE: SettingProvenance = {};
 
 /** Before a rename, the record has the node under its old hostname. */
 export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
   return record?.applied.has(node) === true ? node : (valueOf(facts.identity)?.hostname ?? node);
 }
 
-export function historyOf(
+export function settingProvenance(
   seen: NodeObservation,
   record: AppliedRecord | undefined,
-): (difference: PlacedDifference) => History {
+): (difference: PlacedDifference) => SettingProvenance {
   const name = recordedName(seen, record);
   const applied = record?.applied.get(name);
   const found = record?.found.get(name);
@@ -106,13 +106,19 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
  * Adds the setting's history. A manifest removed from the file, or added on the node, is never inert, since Talos would recreate its objects.
  * A pre-existing one may stay inert, since it may describe the file's objects in different text.
  */
-export function marked(difference: ConfigDifference, { isPruned, ...history }: History): ConfigDifference {
+export function withProvenance(
+  difference: ConfigDifference,
+  { isPruned, ...history }: SettingProvenance,
+): ConfigDifference {
   const { isInert: _, ...counted } = difference;
   const counts = history.wasFound !== true && isPruned !== true && isInlineManifestChange(difference);
   return { ...(counts ? counted : difference), ...history };
 }
 
-function withMarks(seen: NodeObservation, history: (difference: PlacedDifference) => History): NodeObservation {
+function withMarks(
+  seen: NodeObservation,
+  history: (difference: PlacedDifference) => SettingProvenance,
+): NodeObservation {
   const { config } = seen.facts;
   if (config.kind === 'unread') return seen;
   const replaced = replacedEntries(
@@ -121,7 +127,7 @@ function withMarks(seen: NodeObservation, history: (difference: PlacedDifference
   );
   const differences = config.value.differences.map((difference) =>
     isUnasked(difference)
-      ? marked(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
+      ? withProvenance(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
       : difference,
   );
   const { unwantedStored: stored } = config.value;

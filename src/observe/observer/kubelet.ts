@@ -6,7 +6,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubeletObservation } from '../facts/observation.ts';
-import type { Reach } from '../discovery/node-sessions.ts';
+import type { NodeSessions } from '../discovery/node-sessions.ts';
 import type { KubernetesReader } from '../facts/kubernetes.ts';
 import { startOf } from '../facts/service-start.ts';
 
@@ -20,7 +20,7 @@ const LOG_LINES = 500;
 const FRESH_MS = 2_000;
 
 export interface KubeletReaderParts {
-  readonly reach: Reach;
+  readonly reach: NodeSessions;
   readonly kubernetes: KubernetesReader;
   readonly clock: Clock;
 }

@@ -31,7 +31,7 @@ export function withNodesOf(
     Object.fromEntries(
       pairs.flatMap(({ spec, seen }) => {
         const config = seen && texts[seen.node];
-        return config === undefined || agreements(spec, seen).includes(false) ? [] : [[spec.name, config]];
+        return config === undefined || identityMatches(spec, seen).includes(false) ? [] : [[spec.name, config]];
       }),
     );
   return {
@@ -57,19 +57,19 @@ function observationOf(spec: NodeSpec, seen: NodeObservation | undefined): NodeO
     const why = 'it is new in the file';
     return { node, reached: { kind: 'unreachable', tried: [], code: 'not-found', why }, facts: factsUnread(why) };
   }
-  if (!('address' in seen.reached) || !agreements(spec, seen).includes(false)) return { ...seen, node };
+  if (!('address' in seen.reached) || !identityMatches(spec, seen).includes(false)) return { ...seen, node };
   const why = 'the file gives this node another MAC, UUID or serial number now';
   return { node, reached: { kind: 'mistaken', address: seen.reached.address, why }, facts: factsUnread(why) };
 }
 
 function isSameMachine(spec: NodeSpec, seen: NodeObservation): boolean {
-  const known = agreements(spec, seen);
+  const known = identityMatches(spec, seen);
   if (known.length > 0) return !known.includes(false);
   return seen.reached.kind === 'secure' && seen.reached.address === wantedIp(spec);
 }
 
 /** Compares MAC, UUID and serial number, skipping any that either side lacks. An earlier file may have named fewer. */
-function agreements({ identity: wanted }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
+function identityMatches({ identity: wanted }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
   const machine = seen && valueOf(seen.facts.identity);
   if (machine === undefined) return [];
   const macs = new Set(machine.macs.map((mac) => mac.toLowerCase()));

@@ -13,8 +13,8 @@ import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
 import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import type { Reach } from '../discovery/node-sessions.ts';
-import { isUnasked, ADDED_ON_NODE, marked, REMOVABLE } from './former-settings.ts';
+import type { NodeSessions } from '../discovery/node-sessions.ts';
+import { isUnasked, ADDED_ON_NODE, withProvenance, REMOVABLE } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
 /** The redacted configs of the reachable, configured nodes, keyed by name. */
@@ -27,7 +27,7 @@ export interface SeenConfigs {
 }
 
 export async function readRedactedConfigs(
-  reach: Pick<Reach, 'reach'>,
+  reach: Pick<NodeSessions, 'reach'>,
   rendered: ReadonlyMap<string, WantedConfig>,
   signal: AbortSignal,
 ): Promise<SeenConfigs> {
@@ -92,11 +92,12 @@ async function withConfig(
     // Carry `wasFound` over from the saved observation, since it can only be computed from the record in the cluster.
     if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
-    if (difference.change !== 'removed') return countsManifests ? marked(difference, ADDED_ON_NODE) : difference;
+    if (difference.change !== 'removed')
+      return countsManifests ? withProvenance(difference, ADDED_ON_NODE) : difference;
     // Settings that the old file also lacked were added by somebody else.
     const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
-    if (foreign.length === 0) return marked(difference, REMOVABLE);
-    return foreign.some(({ isInert }) => isInert !== true) ? marked(difference, ADDED_ON_NODE) : difference;
+    if (foreign.length === 0) return withProvenance(difference, REMOVABLE);
+    return foreign.some(({ isInert }) => isInert !== true) ? withProvenance(difference, ADDED_ON_NODE) : difference;
   });
   return {
     ...seen,

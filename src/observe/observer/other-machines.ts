@@ -8,7 +8,7 @@ import { hostOfUrl } from '../../spec/ip.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { TALOS_API_PORT, type TalosNodeSession } from '../../talos-api/port.ts';
 import { connectToMachine, connectViaControlPlane, type ConnectResult } from '../discovery/connect.ts';
-import type { Reach, ReachParts } from '../discovery/node-sessions.ts';
+import type { NodeSessions, NodeSessionsOptions } from '../discovery/node-sessions.ts';
 import { readEtcd } from '../facts/etcd.ts';
 import { compareIdentity } from '../facts/identity.ts';
 import { isVoter } from '../facts/node-state.ts';
@@ -23,8 +23,8 @@ import {
 import { isFullObservation, type ObservationPass } from './further-looks.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
-interface Search extends ReachParts, Pick<EndpointParts, 'secretsMade'> {
-  readonly reach: Reach;
+interface Search extends NodeSessionsOptions, Pick<EndpointParts, 'secretsMade'> {
+  readonly reach: NodeSessions;
   readonly signal: AbortSignal;
 }
 

@@ -3,7 +3,7 @@
  * devices or their passwords.
  */
 import { messageOf } from '../../base/errors.ts';
-import type { PowerOf } from '../../providers/power/machines.ts';
+import type { PowerLookup } from '../../providers/power/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type NodeObservation } from '../facts/observation.ts';
 import type { ObservationPass } from './further-looks.ts';
@@ -14,7 +14,7 @@ export function powerObservationPass({
   powerOf,
 }: {
   readonly cluster: Cluster;
-  readonly powerOf?: PowerOf;
+  readonly powerOf?: PowerLookup;
 }): ObservationPass {
   return async (observation, { request: { facts, others }, signal }) => {
     if (powerOf === undefined || !facts.includes('power')) return observation;

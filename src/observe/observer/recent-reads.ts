@@ -10,9 +10,9 @@ interface NodeRead {
 }
 
 /** How long a node's observation can be reused as current. */
-const SAME_MOMENT_MS = 500;
+const POLL_REUSE_MS = 500;
 /** How long health checks can reuse a full observation. Counted from its end, since it may take long itself. */
-const JUST_NOW_MS = 5_000;
+const HEALTH_REUSE_MS = 5_000;
 
 interface Kept extends NodeRead {
   readonly at: number;
@@ -29,13 +29,13 @@ export class RecentReads {
 
   keep(node: string, look: NodeRead): void {
     const at = monotonic(this.#clock);
-    this.#looks.set(node, { ...look, at, goodUntil: at + JUST_NOW_MS });
+    this.#looks.set(node, { ...look, at, goodUntil: at + HEALTH_REUSE_MS });
   }
 
-  /** The node's connection, if it was observed within `SAME_MOMENT_MS`. */
+  /** The node's connection, if it was observed within `POLL_REUSE_MS`. */
   recent(node: string): OpenConnection | undefined {
     const look = this.#looks.get(node);
-    return look !== undefined && monotonic(this.#clock) - look.at < SAME_MOMENT_MS ? look.connection : undefined;
+    return look !== undefined && monotonic(this.#clock) - look.at < POLL_REUSE_MS ? look.connection : undefined;
   }
 
   /** The node's connection, if it was observed at or after `at`. */
@@ -46,7 +46,7 @@ export class RecentReads {
 
   /** Marks the end of the observation that began at `startedAt`, and restarts its entries' lifetime. */
   endRun(startedAt: number): void {
-    const goodUntil = monotonic(this.#clock) + JUST_NOW_MS;
+    const goodUntil = monotonic(this.#clock) + HEALTH_REUSE_MS;
     for (const [node, look] of this.#looks) if (look.at >= startedAt) this.#looks.set(node, { ...look, goodUntil });
   }
 

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
-import type { HeldConfigs } from '../../talos-api/resources/machine-config.ts';
+import type { ActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { timeServersKind, timeStatusKind } from '../../talos-api/resources/time.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -30,7 +30,7 @@ const PASSED: TestResult = { kind: 'passed' };
 /** One result for each thing that the tried config changes, up to the first that fails. */
 export async function testOutboundNetwork(
   node: TestedNode,
-  held: HeldConfigs,
+  held: ActiveAndStoredConfigs,
   now: number,
 ): Promise<readonly TestResult[]> {
   const [before, after] = [
@@ -65,7 +65,7 @@ async function testGateway(node: TestedNode, gateway: string): Promise<TestResul
     return rows.some(([address, , flags]) => address === gateway && (Number(flags) & ARP_COMPLETE) !== 0);
   };
   if (await isKnown()) return PASSED;
-  await whyNoTime(node, gateway);
+  await timeQueryError(node, gateway);
   return (await isKnown()) ? PASSED : { kind: 'failed', waitingFor: `the gateway ${gateway} to answer ${node.name}` };
 }
 
@@ -76,7 +76,7 @@ const ARP_COMPLETE = 0x2;
  * the time. The name is unique to bypass caches, and any answer will do.
  */
 export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
-  const answer = await whyNoTime(node, `ichor-${Math.round(now)}.invalid.`);
+  const answer = await timeQueryError(node, `ichor-${Math.round(now)}.invalid.`);
   const [, asked, outcome] = /lookup \S+?(?: on \[?(\S+?)\]?:53)?: (.*)/.exec(answer ?? '') ?? [];
   return { asked, failure: outcome?.includes('no such host') === true ? undefined : outcome };
 }
@@ -110,7 +110,7 @@ async function testTime(node: TestedNode): Promise<TestResult> {
 export async function whyNoTimeServer(node: TestedNode, servers: readonly string[]): Promise<string | undefined> {
   let why = 'it knows none';
   for (const server of servers.slice(0, MAX_SERVERS)) {
-    const silence = await whyNoTime(node, server);
+    const silence = await timeQueryError(node, server);
     if (silence === undefined) return undefined;
     why = `${server}: ${silence}`;
   }
@@ -121,7 +121,7 @@ export async function whyNoTimeServer(node: TestedNode, servers: readonly string
 const MAX_SERVERS = 3;
 
 /** The node's error for a time query, if any. Rejects if the call does not reach the node. */
-async function whyNoTime({ session, options }: Asked, server: string): Promise<string | undefined> {
+async function timeQueryError({ session, options }: Asked, server: string): Promise<string | undefined> {
   try {
     await session.time({ server }, { ...options, timeoutMs: LOOKUP_MS });
     return undefined;

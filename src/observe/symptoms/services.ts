@@ -30,7 +30,7 @@ export function failedPull(log: readonly string[], service: string): string | un
   for (const line of log) {
     const [, image = '', why = ''] = PULL_ERROR.exec(line) ?? [];
     if (image.includes(service)) failure = why.includes(CANCELLED) ? undefined : { image, why };
-    else if (failure !== undefined && outdates(line, service, failure.image)) failure = undefined;
+    else if (failure !== undefined && supersedesPullError(line, service, failure.image)) failure = undefined;
   }
   return failure && `${failure.image} cannot be pulled: ${quoted(failure.why)}`;
 }
@@ -39,7 +39,7 @@ export function failedPull(log: readonly string[], service: string): string | un
  * True if this log line shows that an earlier pull error is obsolete. The service state cannot show that, since etcd's state does not change
  * until it is bootstrapped or joins.
  */
-function outdates(line: string, service: string, image: string): boolean {
+function supersedesPullError(line: string, service: string, image: string): boolean {
   return [
     `service[${service}](Preparing): Running pre state`,
     `pulling image ${image}: downloading`,

@@ -1,22 +1,25 @@
 /** Power control by the user's own programs. They run without a shell, and get the node's name and their secrets in the environment. */
 import { IchorError } from '../../base/errors.ts';
 import type { PowerCommands } from '../../spec/power.ts';
-import { quoted, within } from './device.ts';
+import { quoted, callWithDeadline } from './device.ts';
 import type { BootChoice, PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess } from './wire.ts';
 
 const COMMAND_MS = 2 * 60_000;
 
-export interface CommandParts extends Pick<DeviceAccess, 'wire' | 'clock'> {
+export interface PowerCommandOptions extends Pick<DeviceAccess, 'wire' | 'clock'> {
   /** `ICHOR_CLUSTER` and `ICHOR_NODE`. */
   readonly env: Readonly<Record<string, string>>;
   readonly secrets: () => Promise<Readonly<Record<string, string>>>;
 }
 
-export function createCommands(commands: PowerCommands, { wire, clock, env, secrets }: CommandParts): PowerMethod {
+export function createCommands(
+  commands: PowerCommands,
+  { wire, clock, env, secrets }: PowerCommandOptions,
+): PowerMethod {
   const run = async (verb: 'status' | 'on' | 'off' | 'boot', signal: AbortSignal, more = {}): Promise<string> => {
     const [label, hidden] = [`\`power.command.${verb}\``, await secrets()];
-    const { code, stdout, stderr } = await within({ clock, label, ms: COMMAND_MS }, signal, (own) =>
+    const { code, stdout, stderr } = await callWithDeadline({ clock, label, ms: COMMAND_MS }, signal, (own) =>
       wire.run(commands[verb] ?? [], { ...hidden, ...env, ...more, ICHOR_POWER: verb }, own),
     );
     const lastLine = (text: string): string => {

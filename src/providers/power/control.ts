@@ -22,7 +22,7 @@ export interface PowerCall {
   verify(methods: readonly MethodReport[]): void;
 }
 
-export interface Usable {
+export interface SurveyedMethod {
   readonly method: PowerMethod;
   readonly seen: MethodReport;
 }
@@ -34,7 +34,7 @@ const SHUTDOWN_MS = 10 * 60_000;
 /** After its power returns, a BMC boots for minutes. */
 const BMC_START_MS = 4 * 60_000;
 
-const DOING: Readonly<Record<PowerVerb, string>> = {
+const PROGRESS_TEXTS: Readonly<Record<PowerVerb, string>> = {
   on: 'powering on',
   off: 'cutting the power',
   shutDown: 'pressing the power button',
@@ -74,7 +74,7 @@ export class PowerControl {
     const able = all.filter(({ seen }) => seen.can.includes('on'));
     const untried = able.filter(({ method }) => !this.#startedBy.has(method));
     const by = await this.first(untried.length > 0 ? untried : able, call, async ({ method }) => {
-      call.report(`${DOING.on} by ${METHOD_TITLES[method.name]}`);
+      call.report(`${PROGRESS_TEXTS.on} by ${METHOD_TITLES[method.name]}`);
       if (method.outlet === undefined)
         await this.perform(method, call, { send: method.on, isDone: ({ state }) => state === 'on' });
       else await this.#cycleOutlet(method, call);
@@ -117,7 +117,7 @@ export class PowerControl {
   }
 
   /** Reads all methods, and verifies the machine. */
-  async survey(call: PowerCall): Promise<readonly Usable[]> {
+  async survey(call: PowerCall): Promise<readonly SurveyedMethod[]> {
     const reports = await this.read(call.signal);
     call.verify(reports);
     return this.#methods.flatMap((method, index) =>
@@ -127,9 +127,9 @@ export class PowerControl {
 
   /** Tries the methods in order, and returns the first that succeeds; undefined if `able` is empty. Rejects with the first failure if all fail. */
   async first(
-    able: readonly Usable[],
+    able: readonly SurveyedMethod[],
     call: PowerCall,
-    act: (one: Usable) => Promise<void>,
+    act: (one: SurveyedMethod) => Promise<void>,
   ): Promise<PowerMethod | undefined> {
     const failures: unknown[] = [];
     for (const one of able) {
@@ -172,7 +172,7 @@ export class PowerControl {
   }
 
   #stop(method: PowerMethod, verb: 'off' | 'shutDown', call: PowerCall): Promise<void> {
-    call.report(`${DOING[verb]} by ${METHOD_TITLES[method.name]}`);
+    call.report(`${PROGRESS_TEXTS[verb]} by ${METHOD_TITLES[method.name]}`);
     const ms = verb === 'off' ? READ_BACK_MS : SHUTDOWN_MS;
     return this.perform(method, call, { send: method[verb], isDone: ({ state }) => state === 'off', ms });
   }
@@ -187,7 +187,7 @@ export class PowerControl {
   }
 
   /** Waits for the network card and the BMC to start after power is restored. */
-  async #awaitDevices(call: PowerCall): Promise<readonly Usable[]> {
+  async #awaitDevices(call: PowerCall): Promise<readonly SurveyedMethod[]> {
     await sleep(this.#clock, 10_000, call.signal);
     const answer = async (): Promise<boolean> =>
       (await this.read(call.signal)).every(({ failure }) => failure?.code !== 'unreachable');
@@ -227,6 +227,6 @@ interface Action {
   readonly ms?: number;
 }
 
-function stateOf(all: readonly Usable[]): PowerReading['state'] {
+function stateOf(all: readonly SurveyedMethod[]): PowerReading['state'] {
   return powerStateOf({ methods: all.map(({ seen }) => seen) }).state;
 }

@@ -45,7 +45,7 @@ export function refusedLogin(kind: DeviceKind, label: string): IchorError {
 }
 
 /** Runs one call with a deadline. Its errors begin with `label`. */
-export async function within<T>(
+export async function callWithDeadline<T>(
   { clock, label, ms }: { readonly clock: Clock; readonly label: string; readonly ms: number },
   signal: AbortSignal,
   call: (signal: AbortSignal) => Promise<T>,
@@ -114,7 +114,7 @@ export function createHttpDevice(
     const attempt = (authorization: string | undefined): Promise<HttpReply> => {
       const all = { ...headers, ...optional('authorization', authorization) };
       const request = { host: device.host, port: device.port, tls, method, path, body, headers: all };
-      return within({ clock, label, ms }, signal, (own) => wire.http(request, own));
+      return callWithDeadline({ clock, label, ms }, signal, (own) => wire.http(request, own));
     };
     let reply = await attempt(scheme === 'basic' && user !== undefined ? basic(user) : undefined);
     if (reply.status === 401 && scheme === 'challenge' && user !== undefined)

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
 import type { Device } from '../../spec/power.ts';
-import { labelOf, COMMAND_TIMEOUT_MS, quoted, refusedLogin, within } from './device.ts';
+import { labelOf, COMMAND_TIMEOUT_MS, quoted, refusedLogin, callWithDeadline } from './device.ts';
 import type { BootSource, ControlledMachine, PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess, ProgramResult } from './wire.ts';
 
@@ -151,7 +151,7 @@ class Ipmitool {
     const session = ['-v', '-I', 'lanplus', '-H', host, '-p', String(port), '-U', username, '-E'];
     const command = ['ipmitool', ...session, '-L', level, '-C', String(suite), '-N', '2', '-R', '2', ...words];
     const env = { IPMITOOL_PASSWORD: password, LC_ALL: 'C' };
-    return within({ clock, label: this.#label, ms: COMMAND_TIMEOUT_MS }, signal, (own) =>
+    return callWithDeadline({ clock, label: this.#label, ms: COMMAND_TIMEOUT_MS }, signal, (own) =>
       wire.run(command, env, own).catch((cause: unknown) => {
         if (!(cause instanceof IchorError) || cause.code !== 'unsupported') throw cause;
         throw new IchorError('unsupported', cause.message, { hint: 'Install ipmitool on this computer.' });

@@ -16,12 +16,12 @@ import type { BootServer, PowerMethod, PowerReport } from './port.ts';
 import { createProxmoxPower } from './proxmox.ts';
 import { createRedfish } from './redfish.ts';
 import { createWakeOnLan } from './wake-on-lan.ts';
-import type { DeviceAccess, Login, PowerWire } from './wire.ts';
+import type { DeviceAccess, Login, PowerTransport } from './wire.ts';
 
-export interface PowerParts {
+export interface PowerDependencies {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  readonly wire: PowerWire;
+  readonly wire: PowerTransport;
   readonly secret: (reference: SecretReference) => Promise<string>;
   /** The text of a `ca` file. */
   readonly authority: (path: string) => Promise<string>;
@@ -38,9 +38,9 @@ export interface MachinePower {
 }
 
 /** Returns a node's power control, cached per node. */
-export type PowerOf = (node: NodeSpec) => MachinePower;
+export type PowerLookup = (node: NodeSpec) => MachinePower;
 
-export function createPowerOf(parts: PowerParts): PowerOf {
+export function createPowerLookup(parts: PowerDependencies): PowerLookup {
   const known = new Map<string, MachinePower>();
   return (node) => {
     const power = known.get(node.name) ?? machinePower(parts, node);
@@ -49,7 +49,7 @@ export function createPowerOf(parts: PowerParts): PowerOf {
   };
 }
 
-function machinePower(parts: PowerParts, node: NodeSpec): MachinePower {
+function machinePower(parts: PowerDependencies, node: NodeSpec): MachinePower {
   const { offMs, bootMs } = node.power ?? DEFAULT_POWER;
   const server = parts.bootServer(node.name);
   const control = new PowerControl(methodsOf(parts, node, server), { clock: parts.clock, offMs });
@@ -60,7 +60,7 @@ function machinePower(parts: PowerParts, node: NodeSpec): MachinePower {
   };
 }
 
-function methodsOf(parts: PowerParts, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
+function methodsOf(parts: PowerDependencies, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
   const { cluster, machines, secret } = parts;
   const { redfish, ipmi, amt, pikvm, command, wol, shelly, tasmota, netboot, offMs } = node.power ?? DEFAULT_POWER;
   const { macs } = node.identity;
@@ -87,7 +87,7 @@ function methodsOf(parts: PowerParts, node: NodeSpec, server: BootServer): reado
 }
 
 function accessOf(
-  { wire, clock, secret, authority, sampleLogin }: PowerParts,
+  { wire, clock, secret, authority, sampleLogin }: PowerDependencies,
   kind: DeviceKind,
   device: Device,
 ): DeviceAccess {

@@ -6,7 +6,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import type { PowerCall, PowerControl } from './control.ts';
 import { METHOD_TITLES, type BootChoice, type BootServer, type PowerMethod } from './port.ts';
 
-export interface NextBootParts {
+export interface NextBootOptions {
   readonly control: PowerControl;
   readonly server: BootServer;
   /** How long an order to the boot server stays valid. */
@@ -33,12 +33,12 @@ export function createNetboot(server: BootServer): PowerMethod {
 }
 
 export class NextBoot {
-  readonly #parts: NextBootParts;
+  readonly #parts: NextBootOptions;
   readonly #armed = new Set<PowerMethod>();
   readonly #inserted = new Set<PowerMethod>();
   #isOrdered = false;
 
-  constructor(parts: NextBootParts) {
+  constructor(parts: NextBootOptions) {
     this.#parts = parts;
   }
 

@@ -15,7 +15,7 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
   const device = createHttpDevice('shelly', plug, access, 'challenge');
   const get = (path: string, signal: AbortSignal): Promise<Fields> => device.json({ path }, signal);
   const { outlet: id } = plug;
-  return methodOf(
+  return createPlugMethod(
     { name: 'shelly', plug, device, offMs },
     {
       async read(signal) {
@@ -65,7 +65,7 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
       throw refusedLogin('tasmota', labelOf('tasmota', plug));
     return answer;
   };
-  return methodOf(
+  return createPlugMethod(
     { name: 'tasmota', plug, device, offMs },
     {
       async read(signal) {
@@ -98,7 +98,7 @@ interface PlugParts {
   readonly offMs: number;
 }
 
-function methodOf({ name, plug, device, offMs }: PlugParts, outlet: Outlet): PowerMethod {
+function createPlugMethod({ name, plug, device, offMs }: PlugParts, outlet: Outlet): PowerMethod {
   const read = async (signal: AbortSignal): Promise<PowerReading> => {
     const { isOn, watts, mac } = await outlet.read(signal);
     const own = typeof mac === 'string' ? mac.replaceAll(':', '').toLowerCase() : 'unknown';

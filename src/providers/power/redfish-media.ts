@@ -5,7 +5,7 @@ import { eventually, COMMAND_TIMEOUT_MS } from './device.ts';
 import { isAccepted, linkOf, type RedfishClient, type Resource } from './redfish-client.ts';
 import type { HttpReply } from './wire.ts';
 
-export interface MediaParts {
+export interface VirtualMediaContext {
   readonly client: RedfishClient;
   readonly clock: Clock;
   readonly system: Resource;
@@ -13,7 +13,7 @@ export interface MediaParts {
 }
 
 /** Whatever is in the drive is ejected first: iDRAC reports an image for a while after it is gone. */
-export async function insertMedia(parts: MediaParts, url: string): Promise<void> {
+export async function insertMedia(parts: VirtualMediaContext, url: string): Promise<void> {
   const { client, signal } = parts;
   const drive = await eject(parts, await findDrive(parts));
   const action = actionOf(drive, 'InsertMedia');
@@ -36,12 +36,12 @@ export async function insertMedia(parts: MediaParts, url: string): Promise<void>
   await awaitDrive(parts, drive, true);
 }
 
-export async function ejectMedia(parts: MediaParts): Promise<void> {
+export async function ejectMedia(parts: VirtualMediaContext): Promise<void> {
   await eject(parts, await findDrive(parts));
 }
 
 /** Resolves with the drive as it is afterwards. */
-async function eject(parts: MediaParts, drive: Resource): Promise<Resource> {
+async function eject(parts: VirtualMediaContext, drive: Resource): Promise<Resource> {
   const { client, signal } = parts;
   if (drive.fields['Inserted'] !== true) return drive;
   const action = actionOf(drive, 'EjectMedia');
@@ -53,7 +53,7 @@ async function eject(parts: MediaParts, drive: Resource): Promise<Resource> {
 }
 
 async function awaitDrive(
-  { client, clock, signal }: MediaParts,
+  { client, clock, signal }: VirtualMediaContext,
   drive: Resource,
   isInserted: boolean,
 ): Promise<Resource> {
@@ -70,7 +70,7 @@ async function awaitDrive(
   );
 }
 
-async function findDrive({ client, system, signal }: MediaParts): Promise<Resource> {
+async function findDrive({ client, system, signal }: VirtualMediaContext): Promise<Resource> {
   const managers = listField(fieldsOf(system.fields['Links']), 'ManagedBy').flatMap((link) => linkOf(link) ?? []);
   for (const path of [system.path, ...managers]) {
     const { fields } = path === system.path ? system : await client.get(path, signal);

@@ -4,7 +4,7 @@ import type { Device } from '../../spec/power.ts';
 import { quoted } from './device.ts';
 import type { BootChoice, BootSource, PowerMethod, PowerReading, PowerState } from './port.ts';
 import { isAccepted, linkOf, RedfishClient, type Resource } from './redfish-client.ts';
-import { ejectMedia, insertMedia, type MediaParts } from './redfish-media.ts';
+import { ejectMedia, insertMedia, type VirtualMediaContext } from './redfish-media.ts';
 import type { DeviceAccess, HttpReply } from './wire.ts';
 
 /** Redfish targets per boot source; the first that the BMC allows is used. Supermicro's virtual drive is `UsbCd`. */
@@ -125,7 +125,7 @@ class RedfishSystem {
     return this.#writeBoot(forms, 'to clear the boot override', signal);
   }
 
-  async media(signal: AbortSignal): Promise<MediaParts> {
+  async media(signal: AbortSignal): Promise<VirtualMediaContext> {
     return { client: this.#client, clock: this.#access.clock, system: await this.#system(signal), signal };
   }
 

@@ -1,20 +1,20 @@
-/** A `PowerWire` that forwards each call as data to a simulation, in this process or over a socket. */
+/** A `PowerTransport` that forwards each call as data to a simulation, in this process or over a socket. */
 import * as z from 'zod';
-import type { HttpRequest, PowerWire } from './wire.ts';
+import type { HttpRequest, PowerTransport } from './wire.ts';
 
-export type WireCall =
+export type PowerTransportCall =
   | ({ readonly kind: 'http' } & HttpRequest)
   | { readonly kind: 'run'; readonly command: readonly string[]; readonly env: Readonly<Record<string, string>> }
   | { readonly kind: 'broadcast'; readonly hex: string };
 
 /** Resolves with undefined where nothing is at that address. */
-export type Relay = (call: WireCall, signal?: AbortSignal) => Promise<unknown>;
+export type Relay = (call: PowerTransportCall, signal?: AbortSignal) => Promise<unknown>;
 
 const reply = z.object({ status: z.number(), headers: z.record(z.string(), z.string()), body: z.string() });
 const result = z.object({ code: z.number(), stdout: z.string(), stderr: z.string() });
 
-export function createRelayedWire(relay: Relay): PowerWire {
-  const ask = async (call: WireCall, signal: AbortSignal): Promise<unknown> => {
+export function createRelayedTransport(relay: Relay): PowerTransport {
+  const ask = async (call: PowerTransportCall, signal: AbortSignal): Promise<unknown> => {
     signal.throwIfAborted();
     const answer = await relay(call, signal);
     if (answer === undefined) throw new Error('nothing is there');

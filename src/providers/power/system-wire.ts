@@ -1,5 +1,5 @@
 /**
- * The `PowerWire` that uses the real network and runs real programs. Requests contain a password, so a TLS server is verified before anything
+ * The `PowerTransport` that uses the real network and runs real programs. Requests contain a password, so a TLS server is verified before anything
  * is sent.
  */
 import { execFile } from 'node:child_process';
@@ -14,7 +14,7 @@ import { startTls } from '../../base/tls.ts';
 import { connectDirectly } from '../../base/tunnel.ts';
 import { socketKey } from '../../base/world.ts';
 import { isInside } from '../../spec/ip.ts';
-import type { HttpReply, HttpRequest, PowerWire, ProgramResult } from './wire.ts';
+import type { HttpReply, HttpRequest, PowerTransport, ProgramResult } from './wire.ts';
 
 export interface ProgramEnvironment {
   readonly cwd: string;
@@ -25,7 +25,7 @@ export interface ProgramEnvironment {
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 const WAKE_PORT = 9;
 
-export function createSystemWire(place: ProgramEnvironment): PowerWire {
+export function createSystemTransport(place: ProgramEnvironment): PowerTransport {
   return {
     http,
     broadcast,

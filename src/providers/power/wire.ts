@@ -1,7 +1,7 @@
 /** All I/O of the power methods. A simulation replaces it, so that a rehearsal sends no packet and runs no program. */
 import type { Clock } from '../../base/system.ts';
 
-export interface PowerWire {
+export interface PowerTransport {
   /** Rejects with `identity-mismatch` before it sends anything to a server that is not trusted. */
   http(request: HttpRequest, signal: AbortSignal): Promise<HttpReply>;
   /** `env` adds to the environment. */
@@ -50,7 +50,7 @@ export interface Login {
 
 /** A method's dependencies for talking to its device. Secrets and files are read at the first call. */
 export interface DeviceAccess {
-  readonly wire: PowerWire;
+  readonly wire: PowerTransport;
   readonly clock: Clock;
   readonly login: () => Promise<Login | undefined>;
   readonly trust: () => Promise<Trust>;

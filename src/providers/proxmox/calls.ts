@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { editedOptions, type HardwareEdit } from './hardware.ts';
-import { read, type Reading, type VmContext } from './look.ts';
+import { read, type VmReading, type VmContext } from './look.ts';
 import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 
@@ -49,7 +49,7 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
 export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
   const end = monotonic(clock) + TASK_MS;
-  while ((await readAgain(work)).machine.isRunning !== isRunning) {
+  while ((await requireVm(work)).machine.isRunning !== isRunning) {
     if (monotonic(clock) >= end)
       throw new IchorError(
         'failed',
@@ -62,7 +62,7 @@ export async function awaitPower(work: VmContext, host: string, isRunning: boole
   }
 }
 
-export async function readAgain(work: VmContext): Promise<Reading> {
+export async function requireVm(work: VmContext): Promise<VmReading> {
   const found = await read(work);
   if (typeof found !== 'string') return found;
   throw new IchorError(
@@ -76,7 +76,7 @@ export async function readAgain(work: VmContext): Promise<Reading> {
 
 export async function update(
   work: VmContext,
-  { host, digest }: Reading,
+  { host, digest }: VmReading,
   change: Omit<VmUpdate, 'digest'>,
 ): Promise<void> {
   const { session, vmid, signal } = work;
@@ -90,9 +90,9 @@ export async function update(
 /** Applies the edits that `isChosen` accepts, and resolves with the updated VM. */
 export async function edit(
   work: VmContext,
-  reading: Reading,
+  reading: VmReading,
   isChosen: (edit: HardwareEdit) => boolean,
-): Promise<Reading> {
+): Promise<VmReading> {
   const { session, vmid, signal } = work;
   const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));
   if (edits.length === 0) return reading;
@@ -109,7 +109,7 @@ export async function edit(
       delete: of('delete').map(({ option }) => option),
       revert: [...new Set(of('revert').map(({ option }) => option))],
     });
-    latest = await readAgain(work);
+    latest = await requireVm(work);
   }
   for (const { option: disk, value } of of('grow')) {
     const task = await session.grow(
@@ -119,7 +119,7 @@ export async function edit(
       { signal },
     );
     await follow(work, `growing ${disk} of VM ${vmid}`, task);
-    latest = await readAgain(work);
+    latest = await requireVm(work);
   }
   return latest;
 }

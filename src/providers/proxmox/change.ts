@@ -1,11 +1,11 @@
 /** Changes a VM's hardware to match the cluster file, and adopts VMs that another tool created. */
 import { IchorError } from '../../base/errors.ts';
-import { awaitPower, edit, readAgain, stop, update } from './calls.ts';
+import { awaitPower, edit, requireVm, stop, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import { ownedVolumes } from './disks.ts';
 import { refuseIfChanged, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
-import type { Reading, VmContext } from './look.ts';
+import type { VmReading, VmContext } from './look.ts';
 import { ACCEPTED, editAndStart, restore, retryIfLocked, type VmOutcome } from './make.ts';
 import { withMark } from './marker.ts';
 
@@ -14,8 +14,8 @@ type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
 /** Only differences with these keys are applied; the others may still need consent. */
 export type PlannedChange = PlannedVm & { keys: readonly string[] };
 
-async function readSame(work: VmContext, planned: VmIdentity): Promise<Reading> {
-  const reading = await readAgain(work);
+async function readSame(work: VmContext, planned: VmIdentity): Promise<VmReading> {
+  const reading = await requireVm(work);
   refuseIfChanged(work, whyNotSame(reading.machine, planned));
   return reading;
 }
@@ -79,7 +79,7 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
     await checkDevices(work, first);
     const why = retryIfLocked(first) ?? (await guest.clear());
     if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
-    const { machine, host } = await readAgain(work);
+    const { machine, host } = await requireVm(work);
     // An earlier step of the plan may have added the data disks of the file.
     const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
     refuseIfChanged(
@@ -96,14 +96,14 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
   return locked ?? ACCEPTED;
 }
 
-async function checkDevices({ session, vm, signal }: VmContext, { host, edits }: Reading): Promise<void> {
+async function checkDevices({ session, vm, signal }: VmContext, { host, edits }: VmReading): Promise<void> {
   if (edits.some(({ key }) => key === 'hostpci' || key === 'usb')) await checkMappings(session, { host, vm }, signal);
   if (edits.some(({ property }) => property === 'mtu')) await checkBridges(session, { host, vm }, signal);
 }
 
 /** Adds Ichor's mark to the description, and changes nothing else. */
 export async function adopt(work: VmContext, { uuid }: VmIdentity): Promise<VmOutcome> {
-  const reading = await readAgain(work);
+  const reading = await requireVm(work);
   const { machine, config } = reading;
   refuseIfChanged(work, machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`);
   refuseIfChanged(work, machine.ofCluster && `it has the mark of the cluster ${machine.ofCluster}`);

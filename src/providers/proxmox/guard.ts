@@ -1,9 +1,9 @@
 /** The check right before a VM is stopped, changed or deleted: mark, UUID and disks are read again and compared with the plan. */
 import { IchorError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
-import { readAgain } from './calls.ts';
+import { requireVm } from './calls.ts';
 import { ownedVolumes } from './disks.ts';
-import type { FoundMachine, Reading, VmContext } from './look.ts';
+import type { FoundMachine, VmReading, VmContext } from './look.ts';
 
 /** The VM's identity at planning time. */
 export type PlannedVm = {
@@ -18,8 +18,8 @@ export function plannedVm({ vmid, uuid = '', disks }: FoundMachine): PlannedVm {
 }
 
 /** Throws unless the VM is the planned one. */
-export async function readPlanned(work: VmContext, planned: PlannedVm): Promise<Reading> {
-  const reading = await readAgain(work);
+export async function readPlanned(work: VmContext, planned: PlannedVm): Promise<VmReading> {
+  const reading = await requireVm(work);
   refuseIfChanged(work, whyNotPlanned(reading.machine, planned));
   return reading;
 }

@@ -82,7 +82,7 @@ function editsOf(wish: DesiredHardware, config: VmOptions, taken: readonly strin
 type Wanted = string | number | undefined;
 
 /** Returns an edit, unless the file omits the setting or the VM already matches. */
-function differs(
+function editIfDifferent(
   key: string,
   [from, to]: readonly [string, Wanted],
   change: HardwareEdit['change'],
@@ -100,14 +100,16 @@ function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly Ha
   const size = (key: string, from: string, bytes: bigint | undefined): readonly HardwareEdit[] =>
     bytes === undefined
       ? []
-      : differs(key, [`${from} MiB`, `${mebibytes(bytes)} MiB`], 'cold', { value: String(mebibytes(bytes)) });
+      : editIfDifferent(key, [`${from} MiB`, `${mebibytes(bytes)} MiB`], 'cold', { value: String(mebibytes(bytes)) });
   const flags = cpu.keys['flags'] === undefined ? '' : `,flags=${cpu.keys['flags']}`;
   const model = vm.cpu?.includes(',') === true ? vm.cpu : `${vm.cpu}${flags}`;
   return [
-    ...differs('cores', [textOf(config, 'cores', '1'), vm.cores], 'cold'),
-    ...differs('sockets', [textOf(config, 'sockets', '1'), vm.sockets], 'cold'),
-    ...differs('cpu', [cpu.first ?? cpu.keys['cputype'] ?? 'kvm64', vm.cpu?.split(',')[0]], 'cold', { value: model }),
-    ...switches('numa', config['numa'], vm.numa, 'cold'),
+    ...editIfDifferent('cores', [textOf(config, 'cores', '1'), vm.cores], 'cold'),
+    ...editIfDifferent('sockets', [textOf(config, 'sockets', '1'), vm.sockets], 'cold'),
+    ...editIfDifferent('cpu', [cpu.first ?? cpu.keys['cputype'] ?? 'kvm64', vm.cpu?.split(',')[0]], 'cold', {
+      value: model,
+    }),
+    ...booleanEdits('numa', config['numa'], vm.numa, 'cold'),
     ...size('memory', memory, vm.memoryBytes),
     ...size('balloon', textOf(config, 'balloon', memory), vm.balloonBytes),
   ];
@@ -123,13 +125,13 @@ function cardEdits({ vm, macs = [] }: DesiredHardware, config: VmOptions): reado
     const option = unlisted.shift() ?? freeKey('net', taken, 1);
     taken.push(option);
     const change = [textOf(config, option, 'none'), `${nic.mac} on ${describeCard(nic)}`] as const;
-    return differs(key, change, 'network', { option, value: networkCard(nic.mac, nic) });
+    return editIfDifferent(key, change, 'network', { option, value: networkCard(nic.mac, nic) });
   });
   return [
     ...(config[first] === undefined ? [] : cardSettingEdits('', vm, first, config)),
     ...listed,
     ...unlisted.flatMap((option) =>
-      differs('nics', [textOf(config, option), 'none'], 'network', { option, action: 'delete' }),
+      editIfDifferent('nics', [textOf(config, option), 'none'], 'network', { option, action: 'delete' }),
     ),
   ];
 }
@@ -143,7 +145,7 @@ function cardSettingEdits(
   const { keys } = parseProperties(textOf(config, option));
   const edit = (property: string, value: Wanted) => ({ option, property, value: String(value ?? '') });
   // Proxmox would unplug the card of a running VM, and Linux would delete the VLANs and VXLAN links on it.
-  const resized = differs(
+  const resized = editIfDifferent(
     `${prefix}mtu`,
     [keys['mtu'] ?? 'default', mtu === 0 ? 'default' : mtu],
     'cold',
@@ -153,9 +155,14 @@ function cardSettingEdits(
   // the node's address, so it is always changed live and tested.
   const change = prefix !== '' && resized.length > 0 ? 'cold' : 'network';
   return [
-    ...differs(`${prefix}bridge`, [keys['bridge'] ?? 'none', bridge], change, edit('bridge', bridge)),
-    ...differs(`${prefix}vlan`, [keys['tag'] ?? 'none', vlan === 0 ? 'none' : vlan], change, edit('tag', vlan || '')),
-    ...differs(
+    ...editIfDifferent(`${prefix}bridge`, [keys['bridge'] ?? 'none', bridge], change, edit('bridge', bridge)),
+    ...editIfDifferent(
+      `${prefix}vlan`,
+      [keys['tag'] ?? 'none', vlan === 0 ? 'none' : vlan],
+      change,
+      edit('tag', vlan || ''),
+    ),
+    ...editIfDifferent(
       `${prefix}firewall`,
       [onOff(isOn(keys['firewall'])), onOff(firewall)],
       change,
@@ -187,40 +194,48 @@ function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: V
   const hasTpm = config['tpmstate0'] !== undefined;
   const fixed = /ip6?=[\da-f:.]+\//.test(textOf(config, 'ipconfig0')) && address !== undefined;
   return [
-    ...differs('bios', [textOf(config, 'bios', 'seabios'), vm.bios], 'replace'),
-    ...differs('machine', [textOf(config, 'machine').includes('q35') ? 'q35' : 'i440fx', vm.machine], 'replace'),
-    ...differs('scsihw', [textOf(config, 'scsihw', 'lsi'), vm.scsihw], 'cold'),
-    ...differs('agent', [onOff(isOn(agent.keys['enabled'] ?? agent.first)), onOff(hasAgent)], 'cold', {
+    ...editIfDifferent('bios', [textOf(config, 'bios', 'seabios'), vm.bios], 'replace'),
+    ...editIfDifferent(
+      'machine',
+      [textOf(config, 'machine').includes('q35') ? 'q35' : 'i440fx', vm.machine],
+      'replace',
+    ),
+    ...editIfDifferent('scsihw', [textOf(config, 'scsihw', 'lsi'), vm.scsihw], 'cold'),
+    ...editIfDifferent('agent', [onOff(isOn(agent.keys['enabled'] ?? agent.first)), onOff(hasAgent)], 'cold', {
       value: agentValue,
     }),
     // Removing a TPM would lose the keys that are sealed in it.
-    ...differs('tpm', [onOff(hasTpm), onOff(vm.tpm)], hasTpm ? 'replace' : 'cold', {
+    ...editIfDifferent('tpm', [onOff(hasTpm), onOff(vm.tpm)], hasTpm ? 'replace' : 'cold', {
       option: 'tpmstate0',
       action: 'allocate',
       value: tpmState(vm),
     }),
-    ...switches('onboot', config['onboot'], vm.onboot, 'live'),
-    ...switches('protection', config['protection'], vm.protection, 'live'),
-    ...differs('startup', [startupOf(textOf(config, 'startup', 'none')), vm.startup && startupOf(vm.startup)], 'live'),
-    ...differs(
+    ...booleanEdits('onboot', config['onboot'], vm.onboot, 'live'),
+    ...booleanEdits('protection', config['protection'], vm.protection, 'live'),
+    ...editIfDifferent(
+      'startup',
+      [startupOf(textOf(config, 'startup', 'none')), vm.startup && startupOf(vm.startup)],
+      'live',
+    ),
+    ...editIfDifferent(
       'tags',
       [tags.join(';') || 'none', lacking.length === 0 ? undefined : [...tags, ...lacking].join(';')],
       'live',
     ),
     // Proxmox writes the cloud-init drive when it starts the VM.
     ...(fixed && !hasProperties(textOf(config, 'ipconfig0'), String(address))
-      ? differs('address', [textOf(config, 'ipconfig0'), address], 'cold', { option: 'ipconfig0' })
+      ? editIfDifferent('address', [textOf(config, 'ipconfig0'), address], 'cold', { option: 'ipconfig0' })
       : []),
   ];
 }
 
-function switches(
+function booleanEdits(
   key: string,
   from: Wanted,
   to: boolean | undefined,
   change: HardwareEdit['change'],
 ): readonly HardwareEdit[] {
-  return differs(key, [onOff(isOn(from)), onOff(to)], change, { value: String(Number(to)) });
+  return editIfDifferent(key, [onOff(isOn(from)), onOff(to)], change, { value: String(Number(to)) });
 }
 
 /** `3` is short for `order=3`. */
@@ -245,7 +260,7 @@ function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string
     const isSlotFree = !taken.includes(dataDiskSlot(index));
     const option = isSlotFree ? dataDiskSlot(index) : freeKey('scsi', keys, 1);
     keys.push(option);
-    return differs(key, ['none', `${gibibytes(disk.sizeBytes)} GiB`], 'live', {
+    return editIfDifferent(key, ['none', `${gibibytes(disk.sizeBytes)} GiB`], 'live', {
       option,
       action: 'allocate',
       value: dataDisk(vm, disk, isSlotFree ? undefined : dataDiskWwn(disk.name)),
@@ -279,7 +294,7 @@ function growth(key: string, disk: VmDisk | undefined, bytes: bigint | undefined
   if (disk?.sizeBytes === undefined || bytes === undefined || disk.sizeBytes >= bytes) return [];
   const from = `${Number((disk.sizeBytes / 2 ** 30).toFixed(2))} GiB`;
   const value = String(gibibytes(bytes));
-  return differs(key, [from, `${value} GiB`], 'live', { option: disk.key, action: 'grow', value });
+  return editIfDifferent(key, [from, `${value} GiB`], 'live', { option: disk.key, action: 'grow', value });
 }
 
 /** Devices that root has passed by address are left alone. */
@@ -300,11 +315,13 @@ function deviceEdits(
     const option = held ?? freeKey(key, keys);
     keys.push(option);
     const whole = held === undefined ? value : withProperties(textOf(config, held), parseProperties(value).keys);
-    return differs(key, [textOf(config, option, 'none'), whole], change, { option });
+    return editIfDifferent(key, [textOf(config, option, 'none'), whole], change, { option });
   });
   return [
     ...set,
-    ...left.flatMap((option) => differs(key, [textOf(config, option), 'none'], change, { option, action: 'delete' })),
+    ...left.flatMap((option) =>
+      editIfDifferent(key, [textOf(config, option), 'none'], change, { option, action: 'delete' }),
+    ),
   ];
 }
 

@@ -68,7 +68,7 @@ export interface VmContext {
 }
 
 /** A VM with the config that it was read from. */
-export interface Reading {
+export interface VmReading {
   readonly machine: FoundMachine;
   readonly host: string;
   readonly config: VmOptions;
@@ -83,7 +83,7 @@ export interface Reading {
  */
 const READ_TIMEOUT_MS = 10_000;
 
-export async function look(work: VmContext): Promise<VmObservation> {
+export async function observeVm(work: VmContext): Promise<VmObservation> {
   const { vmid, host, session, signal } = work;
   const found = await read(work);
   if (found === 'hidden')
@@ -94,7 +94,7 @@ export async function look(work: VmContext): Promise<VmObservation> {
 }
 
 /** `hidden`: the id belongs to a guest that the token may not see. */
-export async function read(work: VmContext): Promise<Reading | 'absent' | 'hidden'> {
+export async function read(work: VmContext): Promise<VmReading | 'absent' | 'hidden'> {
   const { session, host, vmid, signal } = work;
   const here = await readAt(work, host).catch((reason: unknown) => readAfterFailover(work, reason));
   if (here !== undefined) return here;
@@ -107,7 +107,7 @@ export async function read(work: VmContext): Promise<Reading | 'absent' | 'hidde
  * Looks for the VM on another host when its configured host is down or has left the Proxmox cluster. Rejects with `failure` if the VM has not
  * moved.
  */
-async function readAfterFailover(work: VmContext, failure: unknown): Promise<Reading> {
+async function readAfterFailover(work: VmContext, failure: unknown): Promise<VmReading> {
   const { session, vmid, signal } = work;
   if (!mayBeHostDown(failure)) throw failure;
   const host = await session.hostOf(vmid, { signal, timeoutMs: READ_TIMEOUT_MS / 2 }).catch(() => undefined);
@@ -126,7 +126,7 @@ async function configIfSeen({ session, vmid, signal }: VmContext, host: string):
   }
 }
 
-async function readAt(work: VmContext, host: string): Promise<Reading | undefined> {
+async function readAt(work: VmContext, host: string): Promise<VmReading | undefined> {
   const { cluster, node, vm, vmid, session, signal, hasGuestAgent } = work;
   const config = await configIfSeen(work, host);
   if (config === undefined) return undefined;

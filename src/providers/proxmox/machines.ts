@@ -5,11 +5,11 @@ import type { Clock } from '../../base/system.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { provideImage } from './boot-image.ts';
-import { follow, readAgain, start, stop } from './calls.ts';
+import { follow, requireVm, start, stop } from './calls.ts';
 import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
-import { look, type VmObservation, type VmContext } from './look.ts';
-import { ACCEPTED, make, prepare, retryIfLocked, type VmOutcome } from './make.ts';
+import { observeVm, type VmObservation, type VmContext } from './look.ts';
+import { ACCEPTED, ensureVmRunning, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import type { ProxmoxSession } from './port.ts';
 import { checkRights } from './rights.ts';
 import { deletePlanned, requireDeletable, replaceSystemDisk, stopPlanned } from './teardown.ts';
@@ -17,7 +17,7 @@ import { DEFAULTS } from './vm-options.ts';
 
 export type { FoundMachine, VmObservation } from './look.ts';
 
-export interface MachineParts {
+export interface NodeMachinesOptions {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Called once for each API; rejects when its token is not available. */
@@ -64,7 +64,7 @@ export interface NodeMachines {
   changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<VmOutcome>;
 }
 
-export function createNodeMachines(parts: MachineParts): NodeMachines {
+export function createNodeMachines(parts: NodeMachinesOptions): NodeMachines {
   const sessions = new Map<string, Promise<ProxmoxSession>>();
   const images = new Map<string, Promise<string>>();
   const workOn = async (node: NodeSpec, caller: Caller): Promise<VmContext> => {
@@ -98,8 +98,8 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
     };
   };
   return {
-    look: async (node, signal) => look(await workOn(node, { signal, report: () => undefined })),
-    make: async (node, caller) => make(await workOn(node, caller)),
+    look: async (node, signal) => observeVm(await workOn(node, { signal, report: () => undefined })),
+    make: async (node, caller) => ensureVmRunning(await workOn(node, caller)),
     prepare: async (node, purpose, caller) => prepareFor(await workOn(node, caller), purpose),
     power: async (node, action, caller) => power(await workOn(node, caller), action),
     stop: async (node, planned, caller) => stopPlanned(await workOn(node, caller), planned),
@@ -114,7 +114,7 @@ export function createNodeMachines(parts: MachineParts): NodeMachines {
 }
 
 async function prepareFor(work: VmContext, purpose: 'replace' | 'delete'): Promise<VmOutcome> {
-  const reading = await readAgain(work);
+  const reading = await requireVm(work);
   const { host } = reading;
   // Someone may have taken a snapshot while the plan awaited confirmation.
   requireDeletable(work, reading, purpose === 'delete' ? 'vm' : 'disk');
@@ -125,7 +125,7 @@ async function prepareFor(work: VmContext, purpose: 'replace' | 'delete'): Promi
 
 async function power(work: VmContext, action: PowerAction): Promise<void> {
   const { node, vmid, session, signal } = work;
-  const { machine, host } = await readAgain(work);
+  const { machine, host } = await requireVm(work);
   const { macs, uuid } = node.identity;
   const isNamed = machine.macs.some((mac) => macs.includes(mac)) || (uuid !== undefined && machine.uuid === uuid);
   if (machine.ofCluster !== undefined || !(isNamed || (machine.isOurs && machine.isCopy !== true)))

@@ -1,11 +1,11 @@
 /** Creates a node's VM and starts it. Continues from any state: no image, no VM, a locked VM, a stopped one. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { derivedUuid } from '../../spec/made-identity.ts';
-import { edit, follow, readAgain, start, update } from './calls.ts';
+import { edit, follow, requireVm, start, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import type { HardwareEdit } from './hardware.ts';
-import { read, type Reading, type VmContext } from './look.ts';
+import { read, type VmReading, type VmContext } from './look.ts';
 import { checkRights } from './rights.ts';
 import { checkStorages } from './storages.ts';
 import { vmOptions } from './vm-options.ts';
@@ -14,7 +14,7 @@ export type VmOutcome = { readonly kind: 'accepted' } | { readonly kind: 'retry'
 
 export const ACCEPTED: VmOutcome = { kind: 'accepted' };
 
-export async function make(work: VmContext): Promise<VmOutcome> {
+export async function ensureVmRunning(work: VmContext): Promise<VmOutcome> {
   const found = await read(work);
   if (found === 'absent') return create(work);
   if (found === 'hidden' || !found.machine.isOurs)
@@ -31,7 +31,7 @@ export async function make(work: VmContext): Promise<VmOutcome> {
   return ACCEPTED;
 }
 
-export function retryIfLocked({ machine: { lock, vmid }, host }: Reading): VmOutcome | undefined {
+export function retryIfLocked({ machine: { lock, vmid }, host }: VmReading): VmOutcome | undefined {
   return lock === undefined
     ? undefined
     : { kind: 'retry', why: `the machine ${vmid} on ${host} to be unlocked (${lock})` };
@@ -51,7 +51,7 @@ export async function prepare(work: VmContext, host: string): Promise<string> {
 /** Applies the chosen hardware edits to a stopped VM and starts it. On failure, starts the VM with its previous settings. */
 export async function editAndStart(
   work: VmContext,
-  before: Reading,
+  before: VmReading,
   isChosen: (edit: HardwareEdit) => boolean,
 ): Promise<void> {
   const edits = before.edits.filter((one) => one.change !== 'replace' && isChosen(one));
@@ -76,8 +76,8 @@ export async function editAndStart(
 }
 
 /** Puts these options back to the values of `before`. */
-export async function restore(work: VmContext, before: Reading, options: readonly string[]): Promise<void> {
-  const now = await readAgain(work);
+export async function restore(work: VmContext, before: VmReading, options: readonly string[]): Promise<void> {
+  const now = await requireVm(work);
   const changed = [...new Set(options)].filter((option) => now.config[option] !== before.config[option]);
   const revert = [...new Set(options)].filter((option) => option in now.pending && !changed.includes(option));
   if (changed.length + revert.length === 0) return;
@@ -101,7 +101,7 @@ async function create(work: VmContext): Promise<VmOutcome> {
     return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
   await follow(work, `creating the machine ${vmid} on ${host}`, creation.task);
   await setTags(work, tags);
-  await edit(work, await readAgain(work), ({ action }) => action === 'grow');
+  await edit(work, await requireVm(work), ({ action }) => action === 'grow');
   await start(work, host);
   return ACCEPTED;
 }
@@ -109,7 +109,7 @@ async function create(work: VmContext): Promise<VmOutcome> {
 /** Tags are set separately, because pool permissions do not cover them in the create call. A datacenter may also forbid them. */
 async function setTags(work: VmContext, tags: string | number): Promise<void> {
   try {
-    await update(work, await readAgain(work), { set: { tags } });
+    await update(work, await requireVm(work), { set: { tags } });
   } catch (reason) {
     if (!(reason instanceof IchorError) || !['failed', 'permission-denied'].includes(reason.code)) throw reason;
     work.report(`VM ${work.vmid} gets no tags: ${reason.message}`);

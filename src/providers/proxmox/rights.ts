@@ -54,7 +54,7 @@ async function missingRights(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (purpose === 'delete')
-    return missingAt(session, [{ path: `/vms/${vmid}`, rights: ['VM.Allocate', 'VM.PowerMgmt'] }], signal);
+    return missingPathPrivileges(session, [{ path: `/vms/${vmid}`, rights: ['VM.Allocate', 'VM.PowerMgmt'] }], signal);
   const disks = new Set([vm.storage ?? DEFAULTS.storage, ...(vm.disks ?? []).flatMap(({ storage }) => storage ?? [])]);
   const isoStorage = `/storage/${vm.isoStorage ?? DEFAULTS.isoStorage}`;
   const needed = [
@@ -67,15 +67,15 @@ async function missingRights(
     ...(vm.startup === undefined ? [] : [{ path: '/', rights: ['Sys.Modify'] }]),
   ];
   const lacks = await Promise.all([
-    missingAt(session, needed, signal),
-    missingForReading(session, isoStorage, signal),
-    ...cardsOf(vm).map((card) => missingForNetwork(session, card, signal)),
-    missingForDownload(session, host, signal),
+    missingPathPrivileges(session, needed, signal),
+    missingStorageReadPrivileges(session, isoStorage, signal),
+    ...cardsOf(vm).map((card) => missingBridgePrivileges(session, card, signal)),
+    missingDownloadPrivileges(session, host, signal),
   ]);
   return lacks.flat();
 }
 
-async function missingAt(
+async function missingPathPrivileges(
   session: ProxmoxSession,
   needed: readonly { readonly path: string; readonly rights: readonly string[] }[],
   signal: AbortSignal,
@@ -91,7 +91,7 @@ async function missingAt(
 }
 
 /** Checks the privilege to list images and attach one to a VM. */
-async function missingForReading(
+async function missingStorageReadPrivileges(
   session: ProxmoxSession,
   path: string,
   signal: AbortSignal,
@@ -103,7 +103,7 @@ async function missingForReading(
 }
 
 /** Since Proxmox VE 8.0, a bridge requires SDN.Use. Bridges outside the local zone have other permission paths, and are not checked. */
-async function missingForNetwork(
+async function missingBridgePrivileges(
   session: ProxmoxSession,
   { bridge = DEFAULTS.bridge, vlan }: CardSettings,
   signal: AbortSignal,
@@ -114,7 +114,7 @@ async function missingForNetwork(
 }
 
 /** Before Proxmox VE 8.2, a download required Sys.Modify and Sys.Audit on `/`. */
-async function missingForDownload(
+async function missingDownloadPrivileges(
   session: ProxmoxSession,
   host: string,
   signal: AbortSignal,

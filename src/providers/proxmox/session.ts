@@ -85,14 +85,14 @@ function clusterCalls(
       return memoryBytes === 0 ? undefined : { memoryBytes, guests };
     },
     async mappings(kind, host, options) {
-      const found = await caller.get(`/cluster/mapping/${kind}?check-node=${part(host)}`, mappings, options);
+      const found = await caller.get(`/cluster/mapping/${kind}?check-node=${encodeSegment(host)}`, mappings, options);
       return found.map(({ id, checks, errors }) => ({
         id,
         faults: [...checks, ...errors].map(({ message }) => message.trim()),
       }));
     },
     async interfaceMtus(host, options) {
-      const rows = await caller.get(`/nodes/${part(host)}/network`, interfaces, options);
+      const rows = await caller.get(`/nodes/${encodeSegment(host)}/network`, interfaces, options);
       // A bridge without an MTU of its own follows its ports.
       const usual = rows.every(({ mtu }) => mtu === undefined) ? 1500 : undefined;
       return new Map(rows.flatMap(({ iface, mtu = usual }) => (mtu === undefined ? [] : [[iface, mtu] as const])));
@@ -117,13 +117,15 @@ function clusterCalls(
     async task(id, options) {
       // The path must name the task's host, which is the second field of `UPID:atlas:…`.
       const host = id.split(':')[1] ?? '';
-      return stateOf(await caller.get(`/nodes/${part(host)}/tasks/${part(id)}/status`, task, options));
+      return stateOf(
+        await caller.get(`/nodes/${encodeSegment(host)}/tasks/${encodeSegment(id)}/status`, task, options),
+      );
     },
   };
 }
 
 function vm(host: string, vmid: number): string {
-  return `/nodes/${part(host)}/qemu/${vmid}`;
+  return `/nodes/${encodeSegment(host)}/qemu/${vmid}`;
 }
 
 function machineCalls(
@@ -141,7 +143,10 @@ function machineCalls(
       for (const { name } of await caller.get(`${vm(host, vmid)}/snapshot`, snapshots, options))
         // The list includes the present state under this reserved name.
         if (name !== 'current')
-          saved.set(name, await caller.get(`${vm(host, vmid)}/config?snapshot=${part(name)}`, vmOptions, options));
+          saved.set(
+            name,
+            await caller.get(`${vm(host, vmid)}/config?snapshot=${encodeSegment(name)}`, vmOptions, options),
+          );
       return saved;
     },
     async replicationJobs(vmid, options) {
@@ -165,7 +170,7 @@ function machineCalls(
       };
     },
     async create(host, vmid, wanted, options) {
-      const request = post(`/nodes/${part(host)}/qemu`, { vmid, ...wanted });
+      const request = post(`/nodes/${encodeSegment(host)}/qemu`, { vmid, ...wanted });
       const reply = await caller.send(request, options);
       if (isTaken(reply)) return { kind: 'taken', why: textOf(reply) };
       return { kind: 'begun', task: caller.read(reply, request, upid) };
@@ -203,7 +208,7 @@ function changingCalls(caller: Caller): Calls<'start' | 'stop' | 'shutdown' | 'r
 function storageCalls(caller: Caller): Calls<'storages' | 'volumes' | 'sizeOfUrl' | 'download'> {
   return {
     async storages(host, options) {
-      const found = await caller.get(`/nodes/${part(host)}/storage?enabled=1`, storages, options);
+      const found = await caller.get(`/nodes/${encodeSegment(host)}/storage?enabled=1`, storages, options);
       return found.map(({ storage, content, active }) => ({
         name: storage,
         content: content.split(','),
@@ -211,16 +216,16 @@ function storageCalls(caller: Caller): Calls<'storages' | 'volumes' | 'sizeOfUrl
       }));
     },
     async volumes(host, storage, content, options) {
-      const path = `/nodes/${part(host)}/storage/${part(storage)}/content?content=${content}`;
+      const path = `/nodes/${encodeSegment(host)}/storage/${encodeSegment(storage)}/content?content=${content}`;
       return (await caller.get(path, volumes, options)).map(({ volid, size }) => ({ id: volid, sizeBytes: size }));
     },
     async sizeOfUrl(host, url, options) {
-      const path = `/nodes/${part(host)}/query-url-metadata?url=${encodeURIComponent(url)}`;
+      const path = `/nodes/${encodeSegment(host)}/query-url-metadata?url=${encodeURIComponent(url)}`;
       return (await caller.get(path, metadata, { timeoutMs: URL_TIMEOUT_MS, ...options })).size;
     },
     download: (host, { storage, content, url, fileName }, options) =>
       caller.post(
-        `/nodes/${part(host)}/storage/${part(storage)}/download-url`,
+        `/nodes/${encodeSegment(host)}/storage/${encodeSegment(storage)}/download-url`,
         { content, filename: fileName, url },
         upid,
         options,
@@ -296,7 +301,7 @@ function nameOf({ method, path }: ProxmoxRequest): string {
   return `${method} ${path.replace(/\?.*/, '')}`;
 }
 
-function part(text: string): string {
+function encodeSegment(text: string): string {
   return encodeURIComponent(text);
 }
 

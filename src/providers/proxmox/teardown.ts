@@ -1,6 +1,6 @@
 /** Stops a VM, deletes it, or replaces its system disk. Each call reads the VM again first, and continues what a killed run has begun. */
 import { IchorError } from '../../base/errors.ts';
-import { edit, follow, readAgain, start, stop, update } from './calls.ts';
+import { edit, follow, requireVm, start, stop, update } from './calls.ts';
 import { bootOrderOf, freeKey, isCsiVolume, ownedVolumes } from './disks.ts';
 import {
   readPlanned,
@@ -10,7 +10,7 @@ import {
   whyNotSame,
   type PlannedVm,
 } from './guard.ts';
-import type { Reading, VmContext } from './look.ts';
+import type { VmReading, VmContext } from './look.ts';
 import { ACCEPTED, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import { withReplaced } from './marker.ts';
 import type { VmOptions } from './port.ts';
@@ -61,7 +61,7 @@ async function refuseLeftovers(
  * The old disk is deleted once the new one is attached.
  */
 export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { system: string }): Promise<VmOutcome> {
-  let reading = await readAgain(work);
+  let reading = await requireVm(work);
   refuseIfChanged(work, whyNotSame(reading.machine, planned));
   if (reading.machine.disks.some(({ role, volume }) => role === 'system' && volume === planned.system)) {
     refuseIfChanged(work, whyNotPlanned(reading.machine, planned));
@@ -75,8 +75,8 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
     work.report(`VM ${work.vmid} gets a new system disk`);
     // Detach CSI volumes, so that Talos cannot select one as its install disk. The CSI driver reattaches them when pods need them.
     const detached = reading.machine.disks.filter(isCsiVolume).map(({ key }) => key);
-    await update(work, reading, { set: newSystem(work, reading, source), delete: detached });
-    reading = await readAgain(work);
+    await update(work, reading, { set: newSystemDiskOptions(work, reading, source), delete: detached });
+    reading = await requireVm(work);
   }
   reading = await deleteReplaced(work, reading, planned);
   if (reading.machine.isRunning) return ACCEPTED;
@@ -86,7 +86,7 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
 }
 
 /** The description notes the old volume, so that the next run can tell it from a data disk that somebody has detached. */
-function newSystem({ vm }: VmContext, { config, machine: { disks } }: Reading, source: string): VmOptions {
+function newSystemDiskOptions({ vm }: VmContext, { config, machine: { disks } }: VmReading, source: string): VmOptions {
   const key = disks.find(({ role }) => role === 'system')?.key ?? 'scsi0';
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));
   const disk = { description: withReplaced(config['description'], old), [key]: systemDisk(vm, source, key) };
@@ -100,9 +100,9 @@ function newSystem({ vm }: VmContext, { config, machine: { disks } }: Reading, s
 
 async function deleteReplaced(
   work: VmContext,
-  reading: Reading,
+  reading: VmReading,
   { volumes, system }: PlannedVm & { system: string },
-): Promise<Reading> {
+): Promise<VmReading> {
   const { disks } = reading.machine;
   if (disks.some(({ role, volume }) => role === 'system' && volume === system))
     throw new IchorError('failed', `VM ${work.vmid} still has its old system disk ${system}`, {
@@ -112,10 +112,10 @@ async function deleteReplaced(
   if (old.length === 0) return reading;
   const description = withReplaced(reading.config['description'], []);
   await update(work, reading, { set: { description }, delete: old.map(({ key }) => key) });
-  return readAgain(work);
+  return requireVm(work);
 }
 
-export function requireDeletable({ node }: VmContext, { machine }: Reading, loses: 'vm' | 'disk'): void {
+export function requireDeletable({ node }: VmContext, { machine }: VmReading, loses: 'vm' | 'disk'): void {
   const refusal = findDeletionBlocker(machine, node.name, loses);
   if (refusal !== undefined) throw refusal;
 }

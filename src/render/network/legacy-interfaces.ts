@@ -1,17 +1,17 @@
 /** Links as entries of `machine.network.interfaces`: the only form in Talos 1.11, and later the only one for "any physical link". */
 import { IchorError } from '../../base/errors.ts';
-import type { Addressing, LinkChoice, WantedRoute } from '../../spec/network/link-forms.ts';
-import type { WantedLink, WantedPort, WantedVlan } from '../../spec/network/wanted-links.ts';
+import type { Addressing, LinkChoice, DesiredRoute } from '../../spec/network/link-forms.ts';
+import type { DesiredLink, DesiredPort, DesiredVlan } from '../../spec/network/wanted-links.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
 import { compact, type Fragment } from '../setting.ts';
 import { RENAMED_BOND_KEYS, requireLinkName, renamed } from './link-documents.ts';
 import { deviceSelector } from './selector.ts';
 
-export function legacyInterfaces(links: readonly WantedLink[]): readonly Fragment[] {
+export function legacyInterfaces(links: readonly DesiredLink[]): readonly Fragment[] {
   return links.flatMap((link) => [legacyInterface(link), ...portInterfaces(link)]);
 }
 
-function legacyInterface(link: WantedLink): Fragment {
+function legacyInterface(link: DesiredLink): Fragment {
   const { type, choice } = link;
   const isShared = link.vlans.length > 0 || link.masterName !== undefined;
   const found = deviceSelector(choice, isShared);
@@ -55,16 +55,16 @@ function addressing(holder: Addressing): Fragment {
   };
 }
 
-function legacyVlan(vlan: WantedVlan): Fragment {
+function legacyVlan(vlan: DesiredVlan): Fragment {
   return compact({ vlanId: vlan.id, ...addressing(vlan), ...vlan.rest });
 }
 
-function legacyRoute({ destination, gateway, rest }: WantedRoute): Fragment {
+function legacyRoute({ destination, gateway, rest }: DesiredRoute): Fragment {
   const everywhere = gateway?.includes(':') === true ? '::/0' : '0.0.0.0/0';
   return compact({ network: destination ?? everywhere, gateway, ...rest });
 }
 
-function bond(link: WantedLink): Fragment {
+function bond(link: DesiredLink): Fragment {
   const words = Object.fromEntries(Object.entries(RENAMED_BOND_KEYS).map(([legacy, document]) => [document, legacy]));
   const options = renamed(link.options, words);
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
@@ -80,7 +80,7 @@ function bond(link: WantedLink): Fragment {
   return selectors.length > 0 ? { deviceSelectors: selectors, ...options } : { interfaces: names, ...options };
 }
 
-function bridge(link: WantedLink): Fragment {
+function bridge(link: DesiredLink): Fragment {
   const { vlan } = link.options;
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
   return {
@@ -91,15 +91,15 @@ function bridge(link: WantedLink): Fragment {
 }
 
 /** A bridge can list ports only by name, so a link selected by MAC must name its bridge itself. */
-function master(link: WantedLink, isFound: boolean): Fragment | undefined {
+function master(link: DesiredLink, isFound: boolean): Fragment | undefined {
   const said =
     link.master ?? (isFound && link.masterName !== undefined && link.isBridgePort ? link.masterName : undefined);
   return said === undefined ? undefined : { master: said };
 }
 
-function portInterfaces(link: WantedLink): readonly Fragment[] {
+function portInterfaces(link: DesiredLink): readonly Fragment[] {
   if (link.type !== 'bridge') return [];
-  const found = link.ports.filter(({ link: own, choice }: WantedPort) => own === undefined && choice.kind !== 'name');
+  const found = link.ports.filter(({ link: own, choice }: DesiredPort) => own === undefined && choice.kind !== 'name');
   return found.map(({ choice }) => portInterface(choice, link.name));
 }
 

@@ -3,18 +3,18 @@
  * DHCP document.
  */
 import { IchorError } from '../../base/errors.ts';
-import type { Addressing, WantedRoute } from '../../spec/network/link-forms.ts';
-import type { WantedLink, WantedVlan } from '../../spec/network/wanted-links.ts';
+import type { Addressing, DesiredRoute } from '../../spec/network/link-forms.ts';
+import type { DesiredLink, DesiredVlan } from '../../spec/network/wanted-links.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
 import { compact, talosDocument, type Fragment } from '../setting.ts';
 import { linkExpression } from './selector.ts';
 
 /** Ignored links get no document, which makes Talos leave them alone. */
-export function linkDocuments(links: readonly WantedLink[]): readonly Fragment[] {
+export function linkDocuments(links: readonly DesiredLink[]): readonly Fragment[] {
   return links.filter(({ isIgnored }) => !isIgnored).flatMap(documentsOfLink);
 }
 
-function documentsOfLink(link: WantedLink): readonly Fragment[] {
+function documentsOfLink(link: DesiredLink): readonly Fragment[] {
   const { name } = link;
   return [
     ...aliasDocuments(link),
@@ -26,7 +26,7 @@ function documentsOfLink(link: WantedLink): readonly Fragment[] {
 }
 
 /** Aliases for the link, and for its ports that are chosen by MAC or selector and have no entry of their own. */
-function aliasDocuments(link: WantedLink): readonly Fragment[] {
+function aliasDocuments(link: DesiredLink): readonly Fragment[] {
   const ports = link.ports.filter((port) => port.link === undefined);
   return [link, ...ports].flatMap(({ name, choice }) => {
     const match = linkExpression(choice);
@@ -34,7 +34,7 @@ function aliasDocuments(link: WantedLink): readonly Fragment[] {
   });
 }
 
-function mainDocument(link: WantedLink): Fragment {
+function mainDocument(link: DesiredLink): Fragment {
   const { name, type } = link;
   const body = { up: true, ...settingsOf(link) };
   const ports = link.ports.map((port) => port.name);
@@ -58,7 +58,7 @@ function mainDocument(link: WantedLink): Fragment {
 }
 
 /** Returns the name of a virtual link, and throws if it has none. */
-export function requireLinkName({ name, type }: WantedLink): string {
+export function requireLinkName({ name, type }: DesiredLink): string {
   if (name !== '') return name;
   throw new IchorError('invalid-input', `a ${type} under \`links\` has no name`, {
     hint: type === 'bond' ? 'Write for instance `name: bond0`.' : 'Write its `name`.',
@@ -74,7 +74,7 @@ function settingsOf({ addresses, routes, mtu, rest }: Addressing): Fragment {
   });
 }
 
-function routeFields({ destination, gateway, rest }: WantedRoute): Fragment {
+function routeFields({ destination, gateway, rest }: DesiredRoute): Fragment {
   return compact({ destination, gateway, ...rest });
 }
 
@@ -102,7 +102,7 @@ function vipDocuments(link: string, { vips }: Addressing): readonly Fragment[] {
   });
 }
 
-function vlanDocuments(parent: string, vlan: WantedVlan): readonly Fragment[] {
+function vlanDocuments(parent: string, vlan: DesiredVlan): readonly Fragment[] {
   const { name, id } = vlan;
   return [
     talosDocument('VLANConfig', { name, vlanID: id, parent, ...settingsOf(vlan) }),
@@ -120,7 +120,7 @@ export const RENAMED_BOND_KEYS = {
   peerNotifyDelay: 'peerNotifDelay',
 } as const;
 
-function bondOptions({ name, options }: WantedLink): Fragment {
+function bondOptions({ name, options }: DesiredLink): Fragment {
   for (const word of ['primary', 'adActorSystem']) {
     if (options[word] === undefined) continue;
     throw new IchorError(

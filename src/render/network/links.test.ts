@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Link, NodeSpec } from '../../spec/model.ts';
-import { wantedLinks } from '../../spec/network/wanted-links.ts';
+import { desiredLinks } from '../../spec/network/wanted-links.ts';
 import { legacyInterfaces } from './legacy-interfaces.ts';
 import { linkDocuments } from './link-documents.ts';
 
@@ -35,8 +35,8 @@ function node(parts: Partial<NodeSpec>): NodeSpec {
   };
 }
 
-const documentsOf = (spec: NodeSpec, vip?: string) => linkDocuments(wantedLinks(spec, vip));
-const interfacesOf = (spec: NodeSpec, vip?: string) => legacyInterfaces(wantedLinks(spec, vip));
+const documentsOf = (spec: NodeSpec, vip?: string) => linkDocuments(desiredLinks(spec, vip));
+const interfacesOf = (spec: NodeSpec, vip?: string) => legacyInterfaces(desiredLinks(spec, vip));
 
 describe('links of a node', () => {
   // @proves S4-8 S3-20
@@ -143,10 +143,10 @@ describe('links of a node', () => {
   });
 
   it('never guesses a name: without MAC and link any physical one is meant, and nothing is written beyond Talos’ default', () => {
-    const [found] = wantedLinks(node({ identity: { macs: [], vmid: 301 } }), undefined);
+    const [found] = desiredLinks(node({ identity: { macs: [], vmid: 301 } }), undefined);
 
     expect(found).toMatchObject({ isAnyPhysical: true, choice: { selector: { physical: true } } });
-    expect(wantedLinks(node({}), undefined)[0]).toMatchObject({ isAnyPhysical: false, name: 'primary' });
+    expect(desiredLinks(node({}), undefined)[0]).toMatchObject({ isAnyPhysical: false, name: 'primary' });
   });
 });
 

@@ -3,9 +3,9 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
-import { endsDefaultDhcp } from '../../talos/effective/entries.ts';
+import { disablesDefaultDhcp } from '../../talos/effective/entries.ts';
 import { vipOfTalos } from '../../spec/vip.ts';
-import { isTalosDefault, wantedLinks, type WantedLink } from '../../spec/network/wanted-links.ts';
+import { isTalosDefault, desiredLinks, type DesiredLink } from '../../spec/network/wanted-links.ts';
 import { legacyInterfaces } from '../network/legacy-interfaces.ts';
 import { linkDocuments } from '../network/link-documents.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
@@ -22,14 +22,14 @@ export function hostnameSetting(node: NodeSpec, minor: TalosMinor): Setting {
 export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor): Setting {
   const vip = node.role === 'controlplane' ? vipOfTalos(cluster) : undefined;
   if (node.hasUnmanagedLinks === true) return vipSetting(node, vip, minor);
-  const links = wantedLinks(node, vip);
+  const links = desiredLinks(node, vip);
   const setting = (fragments: readonly Fragment[]): Setting => ({
     from: ['nodes', node.name, 'address'],
     ...(node.address.kind === 'static' && { isOwn: true }),
     fragments,
   });
   // Talos runs DHCP on all links by default, unless a link document turns that off.
-  if (isTalosDefault(links) && !patchesEndDhcp(node)) return setting([]);
+  if (isTalosDefault(links) && !patchesDisableDefaultDhcp(node)) return setting([]);
   if (!isAtLeastMinor(minor, '1.12')) return setting([interfacesFragment(links)]);
   const documents = linkDocuments(links.filter(({ isAnyPhysical }) => !isAnyPhysical));
   // A VM that gets its MAC at creation has no known MAC or link name. It needs the physical-link selector, which only v1alpha1 has on every
@@ -49,12 +49,12 @@ function vipSetting({ link }: NodeSpec, ip: string | undefined, minor: TalosMino
 }
 
 /** True if one of the node's patches adds a document that turns off default DHCP. */
-function patchesEndDhcp(node: NodeSpec): boolean {
+function patchesDisableDefaultDhcp(node: NodeSpec): boolean {
   if (node.patches.length === 0) return false;
-  return createPatchReader()(node).documents.some(({ kind }) => endsDefaultDhcp(kind));
+  return createPatchReader()(node).documents.some(({ kind }) => disablesDefaultDhcp(kind));
 }
 
-function interfacesFragment(links: readonly WantedLink[]): Fragment {
+function interfacesFragment(links: readonly DesiredLink[]): Fragment {
   return { machine: { network: { interfaces: legacyInterfaces(links) } } };
 }
 

@@ -30,7 +30,7 @@ export function setSopsValue(
   const at = opened.values.findIndex(({ leaf }) => isSamePath(leaf.path, path) && !leaf.isListItem);
   const leaf = opened.values[at]?.leaf;
   if (leaf === undefined) return insert(opened, path, { value: wanted, isEncrypted }, context);
-  const text = written(opened, leaf, { value: wanted, isEncrypted }, context);
+  const text = renderLeaf(opened, leaf, { value: wanted, isEncrypted }, context);
   const leaves: readonly MacLeaf[] = macLeaves(opened).toSpliced(at, 1, { value: wanted, isEncrypted });
   return resealSops(opened, [keepLineEnd(opened.text, { start: leaf.start, end: leaf.end, text })], leaves, context);
 }
@@ -65,7 +65,7 @@ function macLeaves(opened: OpenedSops): MacLeaf[] {
   }));
 }
 
-function written(
+function renderLeaf(
   opened: OpenedSops,
   leaf: Pick<Leaf, 'path' | 'isFlow' | 'indent' | 'start' | 'end'>,
   wanted: MacLeaf,
@@ -102,7 +102,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
   const splice = {
     start: offset,
     end: offset,
-    text: `${lines.join('\n')} ${written(opened, leaf, wanted, context)}\n`,
+    text: `${lines.join('\n')} ${renderLeaf(opened, leaf, wanted, context)}\n`,
   };
   // The MAC covers leaves in document order, so find the new leaf's index.
   const before = document.leaves.filter((existing) => existing.start < offset).length;

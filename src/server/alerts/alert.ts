@@ -1,5 +1,5 @@
 /** Tracks alerts: problems that persist and are not caused by a run. */
-import { canJudge } from '../../app/watch/problems.ts';
+import { canResolveProblem } from '../../app/watch/problems.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { fieldsOf } from '../../base/record.ts';
 
@@ -35,7 +35,9 @@ const SUMMARY_LENGTH = 400;
 export function nextAlertState(before: AlertState, { state, problems, now, afterMs }: AlertInput): AlertState {
   const present = new Map(problems.map((problem) => [keyOf(problem), problem]));
   const pending = new Map<string, Alert>();
-  const firing = new Map([...before.firing].filter(([key, alert]) => present.has(key) || !canJudge(state, alert)));
+  const firing = new Map(
+    [...before.firing].filter(([key, alert]) => present.has(key) || !canResolveProblem(state, alert)),
+  );
   for (const [key, { isPlanned, ...problem }] of present) {
     if (firing.has(key) || isPlanned === true) continue;
     const since = before.pending.get(key)?.since ?? Math.floor(now);

@@ -2,12 +2,12 @@
 import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
-import { ClusterAlerts, type AlertParts } from './cluster-alerts.ts';
+import { ClusterAlerts, type AlertOptions } from './cluster-alerts.ts';
 
 type Watched = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
 
 /** Returns a function that stops alerting. */
-export function raiseAlerts(watch: Watched, parts: AlertParts): () => Promise<void> {
+export function raiseAlerts(watch: Watched, parts: AlertOptions): () => Promise<void> {
   const ofClusters = new Map<string, ClusterAlerts>();
   const running = new Map<ClusterAlerts, string>();
   const open = (name: string): ClusterAlerts => {

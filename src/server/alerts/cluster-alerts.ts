@@ -12,7 +12,7 @@ import { nextAlertState, storedAlerts, without, type Alerts, type AlertState } f
 import { RESEND_MS, type Applied } from './formats.ts';
 import type { Webhook } from './webhook.ts';
 
-export interface AlertParts {
+export interface AlertOptions {
   readonly clock: Clock;
   /** Real time, as the receivers see it. */
   readonly wallTime: () => number;
@@ -28,7 +28,7 @@ const FIRST_RETRY_MS = 5_000;
 const LAST_RETRY_MS = 5 * 60_000;
 
 export class ClusterAlerts {
-  readonly #parts: AlertParts;
+  readonly #parts: AlertOptions;
   readonly #cluster: string;
   readonly #stop = new AbortController();
   readonly #bells: InterruptibleSleep[] = [];
@@ -41,7 +41,7 @@ export class ClusterAlerts {
   /** Resolves after `stop`, or once a removed cluster's last notifications are sent. */
   readonly ended: Promise<unknown>;
 
-  constructor(parts: AlertParts, cluster: string) {
+  constructor(parts: AlertOptions, cluster: string) {
     this.#parts = parts;
     this.#cluster = cluster;
     this.#loaded = Promise.all(parts.webhooks.map((webhook) => this.#load(webhook))).then((told) => {

@@ -108,7 +108,7 @@ function withMergedDrift(change: Change): Change {
   return { ...change, started: withOneDrift(change.started), resolved: withOneDrift(change.resolved) };
 }
 
-const MOST_DIFFERENCES = 3;
+const MAX_DIFFERENCES = 3;
 
 function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
   const drift = alerts.filter(({ name }) => name === 'Drift');
@@ -118,8 +118,8 @@ function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
     ...drift.flatMap(({ node }) => (node ? [] : 'the cluster')),
   ];
   const differences = [...new Set(drift.map(({ summary }) => summary.replace(/^.*?: /, '')))];
-  const more = differences.length > MOST_DIFFERENCES ? '; and more' : '';
-  const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MOST_DIFFERENCES).join('; ')}${more}`;
+  const more = differences.length > MAX_DIFFERENCES ? '; and more' : '';
+  const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MAX_DIFFERENCES).join('; ')}${more}`;
   return [...alerts.filter(({ name }) => name !== 'Drift'), { ...drift[0], summary }];
 }
 

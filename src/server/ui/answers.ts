@@ -19,7 +19,7 @@ import {
   clusterView,
   doctorView,
   nodesOf,
-  ownNotes,
+  stalenessNotes,
   protectionView,
   reportedNotes,
   troubleNote,
@@ -32,8 +32,8 @@ import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
 import { readLoads, readNodePods, type NodeLoad } from '../../app/nodes/node-usage.ts';
-import { History } from './history.ts';
-import { askedForLoad, podsView, usageView } from './usage-view.ts';
+import { ViewHistory } from './history.ts';
+import { nodesToQueryForLoad, podsView, usageView } from './usage-view.ts';
 
 export interface ViewSources {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError' | 'subscribe'>;
@@ -53,7 +53,7 @@ const DOCTOR_MS = 60_000;
 const REQUEST_TIMEOUT_MS = 2 * 60_000;
 const FLEET_TIMEOUT_MS = 2_000;
 
-export class Answers {
+export class ViewApi {
   readonly #sources: ViewSources;
   readonly #runs: RunReader;
   readonly #looks: ExpiringCache<unknown>;
@@ -63,7 +63,7 @@ export class Answers {
   readonly #diagnoses: ExpiringCache<model.DoctorView>;
   readonly #loads: ExpiringCache<ReadonlyMap<string, NodeLoad | undefined>>;
   readonly #pods: ExpiringCache<model.PodsView>;
-  readonly #history: History;
+  readonly #history: ViewHistory;
   readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #askedAt = new Map<string, number>();
   readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
@@ -80,7 +80,7 @@ export class Answers {
     this.#diagnoses = new ExpiringCache(wall);
     this.#loads = new ExpiringCache(wall);
     this.#pods = new ExpiringCache(wall);
-    this.#history = new History(surroundings.clock);
+    this.#history = new ViewHistory(surroundings.clock);
     sources.watch.subscribe((event) => this.#history.note(event));
   }
 
@@ -123,7 +123,7 @@ export class Answers {
     const { opened, sight } = await this.#seen(name);
     const loads = await this.#loads.get([name], USAGE_MS, () =>
       this.#ask(opened, `reading the load of ${name}`, (host) =>
-        readLoads(host, opened, sight.observation, askedForLoad(sight)),
+        readLoads(host, opened, sight.observation, nodesToQueryForLoad(sight)),
       ),
     );
     return usageView(sight, loads);
@@ -142,7 +142,7 @@ export class Answers {
   async plan(name: string): Promise<model.PlanView> {
     const { state, sight } = await this.#seen(name);
     const view = planView(sight);
-    return { ...view, notes: [...ownNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
+    return { ...view, notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
   }
 
   async protection(name: string): Promise<model.ProtectionView> {
@@ -168,8 +168,8 @@ export class Answers {
     const { opened, sight } = await this.#seen(name);
     const seen = nodeOf(sight, node);
     const read = (): Promise<MachineDetails> =>
-      this.#ask(opened, `asking ${node}`, (host) => readMachineDetails(host, wayTo(opened, seen), node));
-    const details = isOpen(seen)
+      this.#ask(opened, `asking ${node}`, (host) => readMachineDetails(host, pinToObservedAddress(opened, seen), node));
+    const details = isReachable(seen)
       ? await this.#details
           .get([name, node], NODE_MS, read)
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
@@ -180,9 +180,11 @@ export class Answers {
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
     const { opened, sight } = await this.#seen(name);
     const seen = nodeOf(sight, node);
-    if (!isOpen(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
+    if (!isReachable(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
     const tail = await this.#logs.get([name, node, log], NODE_MS, () =>
-      this.#ask(opened, `reading the log of ${node}`, (host) => readLogTail(host, wayTo(opened, seen), node, log)),
+      this.#ask(opened, `reading the log of ${node}`, (host) =>
+        readLogTail(host, pinToObservedAddress(opened, seen), node, log),
+      ),
     );
     return logView(tail);
   }
@@ -290,11 +292,14 @@ function nodeOf({ observation, spec }: PollResult, node: string): NodeObservatio
   return seen;
 }
 
-function isOpen({ reached }: NodeObservation): boolean {
+function isReachable({ reached }: NodeObservation): boolean {
   return reached.kind === 'secure' || reached.kind === 'maintenance';
 }
 
 /** Pins the node to its last observed address, so that a page never triggers a network scan. */
-function wayTo(opened: Opened, { node, reached }: NodeObservation): Parameters<typeof readMachineDetails>[1] {
+function pinToObservedAddress(
+  opened: Opened,
+  { node, reached }: NodeObservation,
+): Parameters<typeof readMachineDetails>[1] {
   return { ...opened, at: 'address' in reached ? [{ node, host: reached.address }] : [] };
 }

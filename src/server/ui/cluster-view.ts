@@ -26,14 +26,14 @@ import type {
 import { planBadge } from './plan-view.ts';
 import { perObject } from './recent.ts';
 
-function sceneOf({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
+function healthViewInput({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes };
 }
 
 const seenNodes = perObject((sight: PollResult): readonly NodeSummary[] => {
   const specs = new Map(sight.spec.nodes.map((one) => [one.name, one]));
   const seen = new Map(sight.observation.nodes.map((one) => [one.node, one]));
-  return nodeRows(sceneOf(sight), sight.observation.nodes).map(
+  return nodeRows(healthViewInput(sight), sight.observation.nodes).map(
     ({ node, role, state, tone, marks, talos, kubernetes, etcd }) => ({
       cluster: sight.spec.name,
       name: node,
@@ -44,13 +44,13 @@ const seenNodes = perObject((sight: PollResult): readonly NodeSummary[] => {
       talos,
       kubernetes,
       etcd,
-      ...placeOf(specs.get(node), seen.get(node)),
+      ...addressAndMacs(specs.get(node), seen.get(node)),
     }),
   );
 });
 
 /** The machine's address and MACs, even while it is off. */
-function placeOf(spec: NodeSpec | undefined, seen?: NodeObservation): Pick<NodeSummary, 'address' | 'macs'> {
+function addressAndMacs(spec: NodeSpec | undefined, seen?: NodeObservation): Pick<NodeSummary, 'address' | 'macs'> {
   const { reached, facts } = seen ?? {};
   const last = reached?.kind === 'unreachable' ? reached.tried[0] : reached?.address;
   const registered = facts && valueOf(facts.kubernetesNode)?.internalIps[0];
@@ -71,7 +71,7 @@ export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly 
   return (spec?.nodes ?? []).map((node) => ({
     cluster,
     name: node.name,
-    ...placeOf(node),
+    ...addressAndMacs(node),
     role: node.role === 'worker' ? node.role : 'control plane',
     ...unknown,
   }));
@@ -95,7 +95,7 @@ export function troubleNote(trouble: Trouble, lead = ''): Note {
 }
 
 /** Notes that explain why the page may be out of date. */
-export function ownNotes({ spec, fileError, error }: ClusterState): readonly Note[] {
+export function stalenessNotes({ spec, fileError, error }: ClusterState): readonly Note[] {
   return [
     ...(fileError === undefined
       ? []
@@ -134,7 +134,7 @@ function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout']
 
 function notesOf(state: ClusterState): readonly Note[] {
   const all = [
-    ...ownNotes(state),
+    ...stalenessNotes(state),
     ...(state.sight === undefined ? [] : seenNotes(state.sight)),
     ...reportedNotes(state),
   ];
@@ -147,9 +147,9 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   const having = (tone: Badge['tone']): number => nodes.filter((node) => node.tone === tone).length;
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
     [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
-  const health = sight && healthOf(sceneOf(sight));
+  const health = sight && healthOf(healthViewInput(sight));
   const { word, tone } =
-    ownBadge(state) ??
+    errorBadge(state) ??
     health ??
     (isMine ? { word: 'observing', tone: 'busy' } : { word: 'on another replica', tone: 'idle' });
   return {
@@ -172,7 +172,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
 }
 
 /** Overrides the health badge after an error, so that a stale observation does not look current. */
-function ownBadge({ spec, error }: ClusterState): Badge | undefined {
+function errorBadge({ spec, error }: ClusterState): Badge | undefined {
   if (spec === undefined) return { word: 'invalid file', tone: 'bad' };
   return error === undefined ? undefined : { word: 'not observed', tone: 'bad' };
 }

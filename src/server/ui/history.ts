@@ -6,20 +6,20 @@ import { valueOf } from '../../observe/facts/observation.ts';
 import { nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
 import type { AlertsView, AlertView } from './model.ts';
 
-const MOST_ENDED = 50;
+const MAX_RESOLVED_ALERTS = 50;
 
 /** Problems shorter than this are shown but not kept in the history, because a node that dies during a poll briefly fails many checks. */
 const KEPT_AFTER_MS = 60_000;
 
-interface Remembered extends AlertState {
+interface ClusterHistory extends AlertState {
   readonly watchedSince: number;
   readonly ended: readonly (Alert & { readonly endedAt: number })[];
   readonly macs: ReadonlyMap<string, readonly string[] | undefined>;
 }
 
-export class History {
+export class ViewHistory {
   readonly #clock: Clock;
-  readonly #clusters = new Map<string, Remembered>();
+  readonly #clusters = new Map<string, ClusterHistory>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -57,7 +57,7 @@ export class History {
     return this.#of(cluster).macs.get(node) ?? [];
   }
 
-  #of(cluster: string, now = this.#clock.now()): Remembered {
+  #of(cluster: string, now = this.#clock.now()): ClusterHistory {
     return (
       this.#clusters.get(cluster) ?? {
         watchedSince: now,
@@ -86,7 +86,7 @@ export class History {
       ...before,
       firing,
       pending,
-      ended: ended.slice(0, MOST_ENDED),
+      ended: ended.slice(0, MAX_RESOLVED_ALERTS),
       macs: new Map(macs ?? before.macs),
     });
   }

@@ -77,7 +77,7 @@ function serviceBadge({ state, health }: ServiceObservation): Badge {
   return { word, tone: word === 'failed' ? 'bad' : word === 'finished' || word === 'skipped' ? 'idle' : 'warning' };
 }
 
-const OF_TALOS = /^(EFI|BIOS|BOOT|META|STATE|IMAGECACHE)$/;
+const SYSTEM_PARTITION_LABEL = /^(EFI|BIOS|BOOT|META|STATE|IMAGECACHE)$/;
 
 function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDetails): readonly DiskView[] {
   const volumes = valueOf(facts.volumes) ?? [];
@@ -104,7 +104,7 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
           kind:
             label === 'EPHEMERAL'
               ? 'ephemeral'
-              : OF_TALOS.test(label)
+              : SYSTEM_PARTITION_LABEL.test(label)
                 ? 'system'
                 : volume === undefined
                   ? 'other'

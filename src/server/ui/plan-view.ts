@@ -1,6 +1,6 @@
 /** Builds the plan's web view: outcomes and risks as in the terminal, plus all differences and steps. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { effectOf, goalOf, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
+import { effectOf, planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-scene.ts';
 import type { PollResult } from '../../app/watch/state.ts';
@@ -63,7 +63,7 @@ export const planView = perObject((sight: PollResult): PlanView => {
 });
 
 function headlineOf(scene: PlanViewInput): string {
-  if (scene.plan.steps.length > 0) return goalOf(scene).replace(/^./, (first) => first.toUpperCase());
+  if (scene.plan.steps.length > 0) return planHeadline(scene).replace(/^./, (first) => first.toUpperCase());
   return isEmpty(scene.plan) ? emptyPlanText(scene) : 'Nothing runs now, but the cluster differs from the file.';
 }
 

@@ -1,7 +1,7 @@
 /** A run and a network boot as timelines, from the events that the terminal shows. */
 import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
-import { describeEvent, isChange } from '../../app/views/run-events.ts';
+import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
 import { shortCommit } from '../../app/watch/state.ts';
 import { groupBy } from '../../base/node-names.ts';
@@ -10,7 +10,7 @@ import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
 
 /** The first and the last event of a run. */
-export interface RunEnds {
+export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
   /** The time of the last new event on the reader's clock, which may differ from the run's. */
@@ -32,7 +32,7 @@ const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
 
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
-  { first, last, finished, heardAt, shiftMs }: RunEnds,
+  { first, last, finished, heardAt, shiftMs }: RunBounds,
   now: number,
   isNewest: boolean,
 ): RunSummary {
@@ -65,7 +65,7 @@ const STEPS: Readonly<Record<StepProgress['state'], Badge>> = {
 const MOST_EVENTS = 5_000;
 
 /** Builds a run's view incrementally from a growing journal. */
-export class RunFold {
+export class RunViewBuilder {
   readonly #lines: RunView['events'][number][] = [];
   #progress = EMPTY_PROGRESS;
   #seq = 0;
@@ -76,7 +76,7 @@ export class RunFold {
       if (event.seq <= this.#seq) continue;
       this.#seq = event.seq;
       this.#progress = advance(this.#progress, event);
-      const text = isChange(event, this.#progress) ? describeEvent(event, this.#progress, false) : undefined;
+      const text = isWorthShowing(event, this.#progress) ? describeEvent(event, this.#progress, false) : undefined;
       const tone = event.kind === 'step-failed' ? 'bad' : 'idle';
       if (text !== undefined)
         this.#lines.push({

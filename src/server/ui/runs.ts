@@ -8,7 +8,7 @@ import { bindEvent } from '../../lifecycle/subjects.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
 import { ExpiringCache } from './recent.ts';
-import { RunFold, runSummary, type RunEnds } from './run-view.ts';
+import { RunViewBuilder, runSummary, type RunBounds } from './run-view.ts';
 
 const MOST_RUNS = 100;
 const FRESH_MS = 700;
@@ -24,8 +24,8 @@ export class RunReader {
   readonly #events: ExpiringCache<readonly RunEvent[]>;
   readonly #silent: ExpiringCache<readonly RunEvent[]>;
   /** Keyed by cluster, then run id. Null marks records that are not a run, such as a boot server's. */
-  readonly #ends = new Map<string, Map<string, RunEnds | null>>();
-  readonly #folds = new Map<string, { readonly fold: RunFold; isWhole: boolean }>();
+  readonly #ends = new Map<string, Map<string, RunBounds | null>>();
+  readonly #folds = new Map<string, { readonly fold: RunViewBuilder; isWhole: boolean }>();
 
   /** `wall` is the real clock, even in a simulation. */
   constructor({ store, clock, simulated }: Pick<Surroundings, 'store' | 'clock' | 'simulated'>, wall: Clock) {
@@ -59,7 +59,7 @@ export class RunReader {
     const ends = (await this.#idsOf(cluster)).includes(id) ? await this.#endsOf(cluster, id, newest?.id === id) : null;
     if (ends === null) throw new IchorError('not-found', `the journal of ${cluster} has no run ${id}`);
     const key = `${cluster} ${id}`;
-    const kept = this.#folds.get(key) ?? { fold: new RunFold(), isWhole: false };
+    const kept = this.#folds.get(key) ?? { fold: new RunViewBuilder(), isWhole: false };
     this.#folds.delete(key);
     this.#folds.set(key, kept);
     if (this.#folds.size > MOST_FOLDS) this.#folds.delete(this.#folds.keys().next().value ?? '');
@@ -81,8 +81,8 @@ export class RunReader {
     });
   }
 
-  async #endsOf(cluster: string, id: string, isNewest: boolean): Promise<RunEnds | null> {
-    const known = this.#ends.get(cluster) ?? new Map<string, RunEnds | null>();
+  async #endsOf(cluster: string, id: string, isNewest: boolean): Promise<RunBounds | null> {
+    const known = this.#ends.get(cluster) ?? new Map<string, RunBounds | null>();
     this.#ends.set(cluster, known);
     const before = known.get(id);
     if (before === null || before?.finished !== undefined) return before;
@@ -99,7 +99,11 @@ export class RunReader {
     return ends;
   }
 
-  #timesOf({ time, seq }: RunEvent, before: RunEnds | undefined, isOpen: boolean): Omit<RunEnds, 'first' | 'finished'> {
+  #timesOf(
+    { time, seq }: RunEvent,
+    before: RunBounds | undefined,
+    isOpen: boolean,
+  ): Omit<RunBounds, 'first' | 'finished'> {
     const [last, now] = [{ time, seq }, this.#clock.now()];
     // The clock of each process of a simulation starts at the real time, and then runs faster.
     if (before === undefined)

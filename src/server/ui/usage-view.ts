@@ -7,7 +7,7 @@ import type { NodeUsage, PodsView, UsageView } from './model.ts';
 const MAX_LOAD_QUERIES = 100;
 
 /** The nodes that are asked for their load, control planes first. */
-export function askedForLoad({ evidence }: PollResult): readonly string[] {
+export function nodesToQueryForLoad({ evidence }: PollResult): readonly string[] {
   return evidence.nodes
     .toSorted((left, right) => Number(right.isControlPlane) - Number(left.isControlPlane))
     .slice(0, MAX_LOAD_QUERIES)

@@ -6,7 +6,7 @@ import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { troubleOf } from '../../app/watch/state.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { withEscapes } from '../../base/visible-text.ts';
-import { Answers, type ViewSources } from './answers.ts';
+import { ViewApi, type ViewSources } from './answers.ts';
 import { troubleNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
@@ -20,7 +20,7 @@ const FILES = {
 } as const;
 
 type Route = (
-  answers: Answers,
+  answers: ViewApi,
   names: Readonly<Record<'cluster' | 'id', string>>,
   query: Record<string, string>,
 ) => unknown;
@@ -46,7 +46,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 
 /** Routes that the app has already, such as `/metrics`, stay outside the guard. */
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
-  const answers = new Answers(sources);
+  const answers = new ViewApi(sources);
   const send = async (context: Context, answer: () => unknown): Promise<Response> => {
     const [status, shown] = await outcomeOf(answer)
       .then(async ([code, value]) => [code, await answers.redacted(context.req.param('cluster') ?? '', value)] as const)

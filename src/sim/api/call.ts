@@ -2,7 +2,7 @@
 import { Code, ConnectError, createContextKey, type ContextKey, type HandlerContext } from '@connectrpc/connect';
 import { sleep } from '../../base/system.ts';
 import type { CallFault } from '../faults.ts';
-import { hastenHandover } from '../machine/boot.ts';
+import { startSecureApiEarly } from '../machine/boot.ts';
 import { openAddresses } from '../machine/isolation.ts';
 import type { Refusal, RefusalCode } from '../machine/refusal.ts';
 import { isRunningView, type RunningView } from '../machine/resources/resource.ts';
@@ -26,7 +26,7 @@ export const PEER_KEY: ContextKey<Peer> = createContextKey<Peer>(
 );
 
 /** A simulated node's API as one transport serves it. */
-export interface Served {
+export interface ServedNode {
   readonly simulation: Simulation;
   /** The machine that the client connected to. */
   readonly machine: string;
@@ -67,7 +67,7 @@ export class StreamCount {
 }
 
 export interface Call {
-  readonly served: Served;
+  readonly served: ServedNode;
   readonly simulation: Simulation;
   /** The machine that executes the call. */
   readonly machine: string;
@@ -92,14 +92,14 @@ export type Unary<Q, M> = (request: Q, context: HandlerContext) => Promise<{ mes
 
 /** A method whose reply is a list with one element per node. */
 export function unary<Q, M extends object>(
-  served: Served,
+  served: ServedNode,
   name: MethodName,
   handler: (call: Call, request: Q) => M | Promise<M>,
 ): Unary<Q, M> {
   return async (request, context) => {
     const targets = routeOf(served, context, name);
     if (targets.kind === 'one') {
-      const element = await guarded({ served, context, name, machine: targets.machine }, (call) =>
+      const element = await runWithFaults({ served, context, name, machine: targets.machine }, (call) =>
         handler(call, request),
       );
       return { messages: [element] };
@@ -115,7 +115,7 @@ export function unary<Q, M extends object>(
 
 /** A method whose reply is not a list: COSI and the newer services. */
 export function plain<Q, M>(
-  served: Served,
+  served: ServedNode,
   name: MethodName,
   handler: (call: Call, request: Q) => M | Promise<M>,
 ): (request: Q, context: HandlerContext) => Promise<M> {
@@ -126,13 +126,13 @@ export function plain<Q, M>(
         `one-2-many proxying is not supported for method /${name.service}/${name.method}`,
         Code.InvalidArgument,
       );
-    return guarded({ served, context, name, machine: targets.machine }, (call) => handler(call, request));
+    return runWithFaults({ served, context, name, machine: targets.machine }, (call) => handler(call, request));
   };
 }
 
 /** A method that streams its reply. */
 export function streaming<Q, M extends object>(
-  served: Served,
+  served: ServedNode,
   name: MethodName,
   handler: (call: Call, request: Q) => AsyncIterable<M>,
 ): (request: Q, context: HandlerContext) => AsyncGenerator<M> {
@@ -140,7 +140,7 @@ export function streaming<Q, M extends object>(
     const targets = routeOf(served, context, name);
     const machines = targets.kind === 'one' ? [targets.machine] : targets.machines.map((target) => target.machine);
     for (const machine of machines)
-      yield* guardedStream(
+      yield* streamWithFaults(
         { served, context, name, machine },
         (call) => handler(call, request),
         targets.kind === 'many' ? targets.machines.find((target) => target.machine === machine)?.address : undefined,
@@ -149,7 +149,7 @@ export function streaming<Q, M extends object>(
 }
 
 interface Invocation {
-  readonly served: Served;
+  readonly served: ServedNode;
   readonly context: HandlerContext;
   readonly name: MethodName;
   readonly machine: string | undefined;
@@ -161,7 +161,7 @@ async function fannedOut<M extends object>(
   run: (call: Call) => M | Promise<M>,
 ): Promise<M | MetadataOnly> {
   try {
-    return { ...(await guarded(invocation, run)), metadata: { hostname: address } };
+    return { ...(await runWithFaults(invocation, run)), metadata: { hostname: address } };
   } catch (reason) {
     const error = ConnectError.from(reason);
     return {
@@ -174,15 +174,15 @@ async function fannedOut<M extends object>(
   }
 }
 
-async function guarded<M>(invocation: Invocation, run: (call: Call) => M | Promise<M>): Promise<M> {
+async function runWithFaults<M>(invocation: Invocation, run: (call: Call) => M | Promise<M>): Promise<M> {
   const { context } = invocation;
   const { call, fault } = await enter(invocation);
   const value = await run(call);
-  await afterEffect(call, fault, context);
+  await applyReplyFault(call, fault, context);
   return value;
 }
 
-async function* guardedStream<M extends object>(
+async function* streamWithFaults<M extends object>(
   invocation: Invocation,
   run: (call: Call) => AsyncIterable<M>,
   address: string | undefined,
@@ -200,16 +200,16 @@ async function* guardedStream<M extends object>(
       if (fault?.kind === 'cut-stream' && count >= fault.afterMessages) breakConnection(peerOf(served, context));
       if (fault?.kind === 'end-stream' && count >= fault.afterMessages) return;
     }
-    await afterEffect(call, fault, context);
+    await applyReplyFault(call, fault, context);
   } finally {
     if (isMaintenance && machine !== undefined) closeStream(served, machine);
   }
 }
 
-function closeStream(served: Served, machine: string): void {
+function closeStream(served: ServedNode, machine: string): void {
   served.streams.closed(machine);
   if (served.streams.of(machine) === 0 && served.simulation.view(machine).run?.api.kind === 'down') {
-    served.simulation.act(machine, hastenHandover);
+    served.simulation.act(machine, startSecureApiEarly);
   }
 }
 
@@ -222,20 +222,20 @@ async function enter(invocation: Invocation): Promise<{ readonly call: Call; rea
   await sleep(simulation.clock, fault?.kind === 'slow' ? fault.ms : simulation.latencies.call, context.signal);
   if (fault?.kind === 'broken') breakConnection(peerOf(served, context));
   if (fault?.kind === 'refused') throw new ConnectError(fault.message, CODES[fault.code]);
-  const call = callOn(invocation, machine);
+  const call = createCall(invocation, machine);
   const refusal = checkAccess(call.view(), call.caller, name);
   if (refusal !== undefined) throw errorOf(refusal);
   return { call, fault };
 }
 
-async function afterEffect(call: Call, fault: CallFault | undefined, context: HandlerContext): Promise<void> {
+async function applyReplyFault(call: Call, fault: CallFault | undefined, context: HandlerContext): Promise<void> {
   if (fault?.kind === 'reply-held' || fault?.kind === 'reply-lost')
     call.simulation.faults.announce({ machine: call.machine, method: call.name.method, fault });
   if (fault?.kind === 'reply-held') await call.simulation.faults.untilReleased(context.signal);
   if (fault?.kind === 'reply-lost') breakConnection(peerOf(call.served, context));
 }
 
-function callOn({ served, context, name }: Invocation, machine: string): Call {
+function createCall({ served, context, name }: Invocation, machine: string): Call {
   const { simulation } = served;
   const view = (): RunningView => {
     const found = simulation.view(machine);
@@ -269,14 +269,14 @@ export function hang(signal: AbortSignal): Promise<never> {
 }
 
 /** Only another node may impersonate a client. */
-function callerOf(served: Served, context: HandlerContext): Caller {
+function callerOf(served: ServedNode, context: HandlerContext): Caller {
   const { caller } = peerOf(served, context);
   const asserted = context.requestHeader.get('talos-role');
   const mayAssert = caller.kind === 'certificate' && caller.roles.includes('os:impersonator');
   return mayAssert && asserted !== null ? { kind: 'certificate', roles: asserted.split(', ') } : caller;
 }
 
-function peerOf(served: Served, context: HandlerContext): Peer {
+function peerOf(served: ServedNode, context: HandlerContext): Peer {
   return served.peer ?? context.values.get(PEER_KEY);
 }
 
@@ -329,7 +329,7 @@ const FAN_OUT_SERVICES = [
   'time.TimeService',
 ];
 
-function routeOf(served: Served, context: HandlerContext, name: MethodName): Targets {
+function routeOf(served: ServedNode, context: HandlerContext, name: MethodName): Targets {
   const own = served.simulation.view(served.machine);
   if (own.run === undefined || own.run.api.kind === 'maintenance') return { kind: 'one', machine: served.machine };
   const nodes = context.requestHeader.get('nodes');
@@ -364,13 +364,13 @@ function routeOf(served: Served, context: HandlerContext, name: MethodName): Tar
 }
 
 /** Up to 1.12 the certificate is not valid for 127.0.0.1, so a node cannot proxy to itself at that address. */
-function fanOutTarget(served: Served, address: string): string | undefined {
+function fanOutTarget(served: ServedNode, address: string): string | undefined {
   const own = served.simulation.view(served.machine);
   const fails = address === '127.0.0.1' && own.run !== undefined && !loopbackIsInCertificate(own.run.version);
   return fails ? undefined : resolve(served, address);
 }
 
-function isOwnAddress(served: Served, address: string): boolean {
+function isOwnAddress(served: ServedNode, address: string): boolean {
   const own = served.simulation.view(served.machine);
   return (
     address === '127.0.0.1' ||
@@ -380,7 +380,7 @@ function isOwnAddress(served: Served, address: string): boolean {
 }
 
 /** Finds the node of this cluster whose secured API answers at the address, if any. */
-function resolve(served: Served, address: string): string | undefined {
+function resolve(served: ServedNode, address: string): string | undefined {
   if (isOwnAddress(served, address)) return served.machine;
   const own = served.simulation.view(served.machine);
   if (own.run?.config?.facts.role === 'worker') throw new ConnectError('no request forwarding', Code.PermissionDenied);

@@ -29,7 +29,7 @@ interface TrustContext {
 }
 
 /** Checks a client certificate as a configured node does. */
-export function judgeClientCertificate(
+export function verifyClientCertificate(
   pem: string | undefined,
   { authorities, nowMs, book }: TrustContext,
 ): CertificateVerdict {

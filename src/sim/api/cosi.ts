@@ -18,11 +18,11 @@ import type { RunningView } from '../machine/resources/resource.ts';
 import { dependsOnOthers, type StoredResource } from '../machine/resources/store.ts';
 import { maintenanceIsFullApi, watchWorksWithoutOptions } from '../versions.ts';
 import { isAdmin } from './access.ts';
-import { gracefulStop, hang, plain, streaming, type Call, type Served } from './call.ts';
+import { gracefulStop, hang, plain, streaming, type Call, type ServedNode } from './call.ts';
 
 const SERVICE = 'cosi.resource.State';
 
-export function stateService(served: Served): ServiceImpl<typeof State> {
+export function stateService(served: ServedNode): ServiceImpl<typeof State> {
   const name = (method: string): { service: string; method: string } => ({ service: SERVICE, method });
   const refuseWrite = (call: Call): never => {
     const isPlainRefusal = !lacksWriteAccess(call);
@@ -100,14 +100,14 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
     const current = known.get(request.id);
     first.push(
       current === undefined
-        ? bookkeeping(call, request, { eventType: EventType.DESTROYED, bookmark, id: request.id })
+        ? watchControlEvent(call, request, { eventType: EventType.DESTROYED, bookmark, id: request.id })
         : { eventType: EventType.CREATED, resource: encode(current) },
     );
   } else if (options?.bootstrapContents === true) {
     for (const resource of known.values()) first.push({ eventType: EventType.CREATED, resource: encode(resource) });
-    first.push(bookkeeping(call, request, { eventType: EventType.BOOTSTRAPPED, bookmark }));
+    first.push(watchControlEvent(call, request, { eventType: EventType.BOOTSTRAPPED, bookmark }));
   } else if (options?.bootstrapBookmark === true) {
-    first.push(bookkeeping(call, request, { eventType: EventType.NOOP, bookmark }));
+    first.push(watchControlEvent(call, request, { eventType: EventType.NOOP, bookmark }));
   }
   if (options?.aggregated === true && first.length > 0) yield { event: first };
   else for (const event of first) yield { event: [event] };
@@ -176,7 +176,11 @@ interface Bookkeeping {
 }
 
 /** Builds an event about the watch itself, such as a bookmark. Its resource has no spec and carries the current time. */
-function bookkeeping(call: Call, request: WatchRequest, { eventType, bookmark, id = '' }: Bookkeeping): EventInit {
+function watchControlEvent(
+  call: Call,
+  request: WatchRequest,
+  { eventType, bookmark, id = '' }: Bookkeeping,
+): EventInit {
   const now = timestampFromMs(call.view().now);
   const { namespace, type } = request;
   return {
@@ -239,7 +243,7 @@ function matchesTerm(value: string | undefined, operation: LabelTerm_Operation, 
 }
 
 /** Caches the reply for each resource version. */
-function replyMaker<Reply>(
+function cachedReplyBuilder<Reply>(
   make: (resource: MessageInitShape<typeof ResourceSchema>) => Reply,
 ): (resource: StoredResource) => Reply {
   const made = new WeakMap<StoredResource, Reply>();
@@ -250,8 +254,8 @@ function replyMaker<Reply>(
   };
 }
 
-const getReply = replyMaker((resource) => create(GetResponseSchema, { resource }));
-const listReply = replyMaker((resource) => create(ListResponseSchema, { resource }));
+const getReply = cachedReplyBuilder((resource) => create(GetResponseSchema, { resource }));
+const listReply = cachedReplyBuilder((resource) => create(ListResponseSchema, { resource }));
 
 function encode(resource: StoredResource): MessageInitShape<typeof ResourceSchema> {
   return {

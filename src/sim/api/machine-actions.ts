@@ -44,7 +44,7 @@ export async function apply(
   request: ApplyConfigurationRequest,
 ): Promise<MessageInitShape<typeof ApplyConfigurationSchema>> {
   if (!request.dryRun && call.view().run.api.kind === 'maintenance')
-    await learnImage(call, installerOf(Buffer.from(request.data).toString('utf8')));
+    await cacheImageContent(call, installerOf(Buffer.from(request.data).toString('utf8')));
   const timeout = request.tryModeTimeout;
   const openStreams = call.served.streams.of(call.machine);
   const reply = call.act((turn) => {
@@ -215,7 +215,7 @@ async function checkEtcdMembers(call: Call): Promise<void> {
 }
 
 /** Looks up an image's content on its first pull, and caches it. */
-export async function learnImage(call: Call, reference: string | undefined): Promise<void> {
+export async function cacheImageContent(call: Call, reference: string | undefined): Promise<void> {
   if (reference === undefined || call.simulation.world().images[reference] !== undefined) return;
   const named = await call.simulation.imageSource(reference);
   const pulled = call.simulation.pull(reference);
@@ -315,7 +315,7 @@ export async function pullImage(
   const cri = call.view().run.services['cri'];
   if (cri?.state !== 'Running' || cri.healthy !== true) return hang(call.signal);
   await sleep(call.simulation.clock, call.simulation.latencies.imagePull, call.signal);
-  await learnImage(call, reference);
+  await cacheImageContent(call, reference);
   const pulled = call.simulation.pull(reference);
   if (pulled.kind === 'missing') {
     const why = pullError(reference, pulled.why);

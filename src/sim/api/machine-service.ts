@@ -2,7 +2,7 @@
 import { Code, ConnectError, type HandlerContext, type ServiceImpl } from '@connectrpc/connect';
 import { ContainerDriver, ContainerdNamespace } from '../../gen/proto/common/common_pb.ts';
 import type { MachineService } from '../../gen/proto/machine/machine_pb.ts';
-import { hang, plain, streaming, unary, type Call, type Served, type Unary } from './call.ts';
+import { hang, plain, streaming, unary, type Call, type ServedNode, type Unary } from './call.ts';
 import { generateClientConfiguration, kubeconfigArchive } from './credentials.ts';
 import {
   checkDowngrade,
@@ -53,7 +53,7 @@ import {
 
 const SERVICE = 'machine.MachineService';
 
-export function machineService(served: Served): ServiceImpl<typeof MachineService> {
+export function machineService(served: ServedNode): ServiceImpl<typeof MachineService> {
   return { ...changingMethods(served), ...readingMethods(served), ...etcdMethods(served), ...streamingMethods(served) };
 }
 
@@ -87,7 +87,7 @@ type StreamingMethod =
 
 type ReadingMethod = Exclude<keyof ServiceImpl<typeof MachineService>, ChangingMethod | StreamingMethod | EtcdMethod>;
 
-function changingMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, ChangingMethod> {
+function changingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, ChangingMethod> {
   const one = <Q, M extends object>(method: string, handler: (call: Call, request: Q) => M | Promise<M>): Unary<Q, M> =>
     unary(served, { service: SERVICE, method }, handler);
   return {
@@ -114,7 +114,7 @@ function changingMethods(served: Served): Pick<ServiceImpl<typeof MachineService
   };
 }
 
-function readingMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, ReadingMethod> {
+function readingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, ReadingMethod> {
   const one = <Q, M extends object>(method: string, handler: (call: Call, request: Q) => M | Promise<M>): Unary<Q, M> =>
     unary(served, { service: SERVICE, method }, handler);
   return {
@@ -144,7 +144,7 @@ function readingMethods(served: Served): Pick<ServiceImpl<typeof MachineService>
   };
 }
 
-function streamingMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, StreamingMethod> {
+function streamingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, StreamingMethod> {
   const many = <Q, M extends object>(
     method: string,
     handler: (call: Call, request: Q) => AsyncIterable<M>,
@@ -183,7 +183,7 @@ type EtcdMethod =
   | 'etcdSnapshot'
   | 'etcdRecover';
 
-function etcdMethods(served: Served): Pick<ServiceImpl<typeof MachineService>, EtcdMethod> {
+function etcdMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, EtcdMethod> {
   const name = (method: string): { service: string; method: string } => ({ service: SERVICE, method });
   const downgrade =
     (what: string, isEnabled = false) =>

@@ -27,14 +27,14 @@ import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { contentOf } from '../machine/volumes.ts';
 import { wipeDisk, wipePartition } from '../machine/wipe.ts';
-import { plain, streaming, unary, type Call, type Served } from './call.ts';
+import { plain, streaming, unary, type Call, type ServedNode } from './call.ts';
 import { requireControlPlane } from './etcd-methods.ts';
 import { healthMessages } from './health.ts';
-import { learnImage, pullImage, refuseInContainer } from './machine-actions.ts';
+import { cacheImageContent, pullImage, refuseInContainer } from './machine-actions.ts';
 import { storedImages } from './machine-service.ts';
 import { reportedSerial } from '../machine/disk-links.ts';
 
-export function storageService(served: Served): ServiceImpl<typeof StorageService> {
+export function storageService(served: ServedNode): ServiceImpl<typeof StorageService> {
   const service = 'storage.StorageService';
   return {
     disks: unary(served, { service, method: 'Disks' }, (call) => {
@@ -119,7 +119,7 @@ function blockDevice(machine: Machine, name: string): BlockDevice | undefined {
   return undefined;
 }
 
-export function clusterService(served: Served): ServiceImpl<typeof ClusterService> {
+export function clusterService(served: ServedNode): ServiceImpl<typeof ClusterService> {
   return {
     healthCheck: streaming(
       served,
@@ -133,7 +133,7 @@ export function clusterService(served: Served): ServiceImpl<typeof ClusterServic
   };
 }
 
-export function inspectService(served: Served): ServiceImpl<typeof InspectService> {
+export function inspectService(served: ServedNode): ServiceImpl<typeof InspectService> {
   return {
     controllerRuntimeDependencies: unary(
       served,
@@ -151,7 +151,7 @@ interface LifecycleReply {
   };
 }
 
-export function lifecycleService(served: Served): ServiceImpl<typeof LifecycleService> {
+export function lifecycleService(served: ServedNode): ServiceImpl<typeof LifecycleService> {
   const service = 'machine.LifecycleService';
   return {
     install: streaming(
@@ -166,7 +166,7 @@ export function lifecycleService(served: Served): ServiceImpl<typeof LifecycleSe
         const name = (request.destination?.disk ?? '').replace('/dev/', '');
         if (!presentDisks(machine).some((disk) => disk.name === name))
           throw new ConnectError(`invalid disk path "${request.destination?.disk ?? ''}"`, Code.InvalidArgument);
-        await learnImage(call, request.source?.imageName);
+        await cacheImageContent(call, request.source?.imageName);
         yield* runInstaller(call, { reference: request.source?.imageName ?? '', disk: name });
       },
     ),
@@ -183,7 +183,7 @@ export function lifecycleService(served: Served): ServiceImpl<typeof LifecycleSe
           throw new ConnectError('machine is not installed', Code.FailedPrecondition);
         if (
           !machine.installation.images.includes(image) ||
-          run.pulled?.includes(storedAs(request.containerd, image)) !== true
+          run.pulled?.includes(imageStoreKey(request.containerd, image)) !== true
         ) {
           const error = `upgrade failed: installer image "${image}" not found in containerd store: image "${image}": not found`;
           call.act((turn) => logUnstartedInstaller(turn, image, error));
@@ -213,11 +213,11 @@ async function* runInstaller(call: Call, order: InstallerRequest): AsyncGenerato
 }
 
 /** A node has three image stores, and LifecycleService looks only into the one that the request names. */
-function storedAs(store: ContainerdInstance | undefined, image: string): string {
+function imageStoreKey(store: ContainerdInstance | undefined, image: string): string {
   return `${store?.driver}/${store?.namespace} ${image}`;
 }
 
-export function imageService(served: Served): ServiceImpl<typeof ImageService> {
+export function imageService(served: ServedNode): ServiceImpl<typeof ImageService> {
   const service = 'machine.ImageService';
   return {
     list: streaming(served, { service, method: 'List' }, async function* list(call, request) {
@@ -233,7 +233,7 @@ export function imageService(served: Served): ServiceImpl<typeof ImageService> {
       };
       const name = await pullImage(call, request.imageRef);
       call.act((turn) => {
-        const pulled = new Set(runOf(turn).pulled).add(storedAs(request.containerd, name));
+        const pulled = new Set(runOf(turn).pulled).add(imageStoreKey(request.containerd, name));
         updateRun(turn, { pulled: [...pulled] });
       });
       yield { response: { case: 'pullProgress' as const, value: { layerId: 'layer-0', progress } } };

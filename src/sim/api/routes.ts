@@ -8,13 +8,13 @@ import { LifecycleService } from '../../gen/proto/machine/lifecycle_pb.ts';
 import { MachineService } from '../../gen/proto/machine/machine_pb.ts';
 import { StorageService } from '../../gen/proto/storage/storage_pb.ts';
 import { TimeService } from '../../gen/proto/time/time_pb.ts';
-import type { Served } from './call.ts';
+import type { ServedNode } from './call.ts';
 import { stateService } from './cosi.ts';
 import { machineService } from './machine-service.ts';
 import { clusterService, imageService, inspectService, lifecycleService, storageService } from './other-services.ts';
 import { timeService } from './time.ts';
 
-export function talosRoutes(served: Served): (router: ConnectRouter) => void {
+export function talosRoutes(served: ServedNode): (router: ConnectRouter) => void {
   return (router) => {
     router.service(MachineService, machineService(served));
     router.service(State, stateService(served));

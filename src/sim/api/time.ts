@@ -7,12 +7,12 @@ import type { TimeSchema, TimeService } from '../../gen/proto/time/time_pb.ts';
 import { isInside } from '../../spec/ip.ts';
 import { sleep } from '../../base/system.ts';
 import type { MachineView } from '../machine/view.ts';
-import { unary, type Call, type Served } from './call.ts';
+import { unary, type Call, type ServedNode } from './call.ts';
 
 /** The query timeout of github.com/beevik/ntp. */
 const TIMEOUT_MS = 5_000;
 
-export function timeService(served: Served): ServiceImpl<typeof TimeService> {
+export function timeService(served: ServedNode): ServiceImpl<typeof TimeService> {
   const service = 'time.TimeService';
   return {
     time: unary(served, { service, method: 'Time' }, (call) => ask(call, call.view().network.timeservers[0] ?? '')),

@@ -2,7 +2,7 @@
 import { definitionStatus, isCacheCold, servedKinds } from './custom-kinds.ts';
 import { fillCalicoDefaults } from './calico.ts';
 import { certificateOrganizations } from './client-certificate.ts';
-import { hasQuorum, takesWrites } from './etcd.ts';
+import { hasQuorum, acceptsWrites } from './etcd.ts';
 import { restartKubeVip } from './kube-vip.ts';
 import { editNode, nodePatch, removeNode } from './node-edit.ts';
 import { withSyncStatus } from './gitops.ts';
@@ -71,7 +71,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       'Internal error occurred: no matching key was found for the provided Secretbox transformer',
     );
   if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
-  if (!takesWrites(cluster.etcd) && needsSpace(request.method, url))
+  if (!acceptsWrites(cluster.etcd) && needsSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
     const moment = currentClusterView(simulation, machine);

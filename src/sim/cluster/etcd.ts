@@ -160,7 +160,7 @@ export function sizesOf(etcd: EtcdCluster, member: EtcdMember): { readonly file:
 }
 
 /** One member over its quota blocks writes for the whole cluster. */
-export function takesWrites(etcd: EtcdCluster): boolean {
+export function acceptsWrites(etcd: EtcdCluster): boolean {
   return hasQuorum(etcd) && (etcd.noSpace ?? []).length + (etcd.corrupt ?? []).length === 0;
 }
 

@@ -17,13 +17,13 @@ export function budgetObjects(moment: ClusterSnapshot): readonly KubernetesObjec
   return storedObjects(moment, 'PodDisruptionBudget')
     .filter(
       (budget) =>
-        !isLifted(moment, budget, { guarded: pods.filter((pod) => isGuarded(budget, pod)), ready, all: pods }),
+        !isLifted(moment, budget, { guarded: pods.filter((pod) => budgetSelectsPod(budget, pod)), ready, all: pods }),
     )
     .map((budget) => ({ ...budget, status: statusOf(moment, budget, pods) }));
 }
 
 function statusOf(moment: ClusterSnapshot, budget: KubernetesObject, all: readonly KubernetesObject[]): Tree {
-  const pods = all.filter((pod) => isGuarded(budget, pod));
+  const pods = all.filter((pod) => budgetSelectsPod(budget, pod));
   const expected = expectedPods(moment, budget, pods);
   const currentHealthy = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod)).length;
   const observedGeneration = numberAt(budget, 'metadata', 'generation') ?? 1;
@@ -88,7 +88,7 @@ function desiredHealthyPods(budget: KubernetesObject, expected: number): number 
 }
 
 /** An empty selector matches every pod in the namespace. A missing selector matches none. */
-function isGuarded(budget: KubernetesObject, pod: KubernetesObject): boolean {
+function budgetSelectsPod(budget: KubernetesObject, pod: KubernetesObject): boolean {
   const spec = treeAt(budget, 'spec');
   if (budget.metadata.namespace !== pod.metadata.namespace || spec['selector'] === undefined) return false;
   const labels = pod.metadata.labels ?? {};
@@ -129,7 +129,7 @@ export interface Refusal {
 export function evictionRefusal(moment: ClusterSnapshot, pod: KubernetesObject): Refusal | undefined {
   if (isDeleting(pod) || ['Succeeded', 'Failed', 'Pending'].includes(textAt(pod, 'status', 'phase') ?? ''))
     return undefined;
-  const budgets = budgetObjects(moment).filter((budget) => isGuarded(budget, pod));
+  const budgets = budgetObjects(moment).filter((budget) => budgetSelectsPod(budget, pod));
   if (budgets.length > 1)
     return {
       code: 500,

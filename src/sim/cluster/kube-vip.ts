@@ -45,7 +45,7 @@ export function sharedAddressOf({ shared }: KubernetesCluster, machine: string):
 }
 
 /** Releases the machine's shared address: at once after an orderly stop, otherwise when the Lease expires. */
-export function withoutShared(kubernetes: KubernetesCluster, machine: string, now: number, isOrderly: boolean) {
+export function releaseSharedAddress(kubernetes: KubernetesCluster, machine: string, now: number, isOrderly: boolean) {
   const { shared } = kubernetes;
   if (shared === undefined || shared.owner !== machine) return kubernetes;
   return { ...kubernetes, shared: { ip: shared.ip, freeAt: isOrderly ? now : now + LEASE_MS } };

@@ -250,7 +250,7 @@ function daemonPodsOf(moment: ClusterSnapshot, set: KubernetesObject): readonly 
         namespace,
         labels: textMapAt(template, 'metadata', 'labels'),
         image: textAt(listAt(template, 'spec', 'containers')[0], 'image') ?? '',
-        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(moment, node)) && !exitsOn(name, node),
+        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(moment, node)) && !crashesOnNode(name, node),
         daemonSet: name,
       }),
     );
@@ -260,7 +260,7 @@ function daemonPodsOf(moment: ClusterSnapshot, set: KubernetesObject): readonly 
  * Whether the DaemonSet's pod crashes on this node. The Proxmox CSI plugin exits if the node has no topology labels (proxmox-csi-plugin
  * cmd/node/main.go).
  */
-function exitsOn(daemonSet: string, { labels }: KubernetesNode): boolean {
+function crashesOnNode(daemonSet: string, { labels }: KubernetesNode): boolean {
   return daemonSet === 'proxmox-csi-plugin-node' && labels['topology.kubernetes.io/zone'] === undefined;
 }
 

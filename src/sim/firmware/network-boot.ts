@@ -29,7 +29,7 @@ export type NetworkBoot =
   /** The firmware goes on to its next boot entry. */
   | { readonly kind: 'next'; readonly why: string };
 
-export interface NetworkBootParts {
+export interface NetworkBootDependencies {
   readonly port: DhcpPort;
   /** The interface's address. It is the source address if this computer does not own the machine's leased address. */
   readonly address: string;
@@ -44,7 +44,7 @@ export interface NetworkBootParts {
 const WAITS_MS = [4_000, 8_000, 16_000, 32_000];
 
 export async function bootFromNetwork(
-  parts: NetworkBootParts,
+  parts: NetworkBootDependencies,
   hardware: BootingHardware,
   signal: AbortSignal,
 ): Promise<NetworkBoot> {
@@ -65,7 +65,7 @@ export async function bootFromNetwork(
 }
 
 async function runLoadedIpxe(
-  parts: NetworkBootParts,
+  parts: NetworkBootDependencies,
   hardware: BootingHardware,
   signal: AbortSignal,
 ): Promise<NetworkBoot> {
@@ -101,7 +101,7 @@ function preferredByIpxe({ lease, from }: BootChoice): DhcpReply {
 }
 
 async function askDhcp(
-  parts: NetworkBootParts,
+  parts: NetworkBootDependencies,
   hardware: Hardware,
   isIpxe: boolean,
   signal: AbortSignal,
@@ -138,7 +138,7 @@ interface Exchange {
 
 /** Ends as soon as there are enough replies to continue. */
 async function replies(
-  { port, clock }: NetworkBootParts,
+  { port, clock }: NetworkBootDependencies,
   { xid, message, type, ms, to }: Exchange,
   signal: AbortSignal,
 ): Promise<readonly DhcpReply[]> {
@@ -159,7 +159,7 @@ async function replies(
   }
 }
 
-function ownAddress({ address }: NetworkBootParts, lease: DhcpReply): string {
+function ownAddress({ address }: NetworkBootDependencies, lease: DhcpReply): string {
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map((one) => one.address));
   return lease.address !== undefined && own.includes(lease.address) ? lease.address : address;
 }

@@ -3,7 +3,7 @@ import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../..
 import { inlineConfig } from '../../netboot/http/kernel-arguments.ts';
 import { createSimulation, type Simulation } from '../simulation.ts';
 import { createVirtualClock } from '../virtual-clock.ts';
-import { takeDownloaded } from './acquire.ts';
+import { loadDownloadedConfig } from './acquire.ts';
 
 const PARTIAL =
   'apiVersion: v1alpha1\nkind: TrustedRootsConfig\nname: test\ncertificates: |\n  -----BEGIN CERTIFICATE-----\n';
@@ -68,7 +68,7 @@ describe('where a machine looks for its config', () => {
   it('takes a whole config from the server, and begins again without one', async () => {
     const simulation = await boot('talos.config=https://10.0.4.2/config');
     const take = (text: string): string | undefined =>
-      simulation.act('m1', (turn) => takeDownloaded(turn, text, simulation.validator));
+      simulation.act('m1', (turn) => loadDownloadedConfig(turn, text, simulation.validator));
 
     expect(take('')).toBe('config not found');
     expect(take('machine: [')).toBeDefined();
@@ -79,7 +79,7 @@ describe('where a machine looks for its config', () => {
   it('goes on to maintenance with a part of one', async () => {
     const simulation = await boot('talos.config=https://10.0.4.2/config');
 
-    simulation.act('m1', (turn) => takeDownloaded(turn, PARTIAL, simulation.validator));
+    simulation.act('m1', (turn) => loadDownloadedConfig(turn, PARTIAL, simulation.validator));
 
     expect(simulation.view('m1').run?.isFetchingConfig).toBe(false);
     expect(simulation.view('m1').machine.jobs).toHaveProperty('maintenance');

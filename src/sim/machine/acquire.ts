@@ -4,7 +4,7 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { maintenanceStartMs } from '../versions.ts';
-import { activateConfig, countRevision, storeConfig } from './boot.ts';
+import { activateConfig, bumpRevision, storeConfig } from './boot.ts';
 import { inlineConfigOf } from './inline-config.ts';
 import { emit, machineOf, runOf, startJob, updateRun, type Turn } from './turn.ts';
 import type { ConfigValidator } from './validate.ts';
@@ -20,7 +20,7 @@ export function acquireConfig(turn: Turn): void {
 
 /** Looks for a config in the kernel arguments. Called if STATE is empty. */
 export function loadConfigFromCommandLine(turn: Turn): void {
-  if (takeInline(turn, 'talos.config.early')) return;
+  if (loadInlineConfig(turn, 'talos.config.early')) return;
   if (downloadAddress(turn) === undefined) afterPlatform(turn);
   else updateRun(turn, { isFetchingConfig: true });
 }
@@ -34,7 +34,7 @@ function downloadAddress(turn: Turn): string | undefined {
 }
 
 /** Handles the response from `talos.config`. Returns the reason if Talos rejects it, after which Talos starts over. */
-export function takeDownloaded(turn: Turn, text: string, validator: ConfigValidator): string | undefined {
+export function loadDownloadedConfig(turn: Turn, text: string, validator: ConfigValidator): string | undefined {
   if (text === '') return 'config not found';
   const verdict = validator(text, { version: runOf(turn).version, mode: 'metal' });
   if (verdict.kind !== 'valid') {
@@ -61,14 +61,14 @@ export function argumentsOf(commandLine: readonly string[], key: string): readon
 }
 
 function afterPlatform(turn: Turn): void {
-  if (!takeInline(turn, 'talos.config.inline')) waitForMaintenance(turn);
+  if (!loadInlineConfig(turn, 'talos.config.inline')) waitForMaintenance(turn);
 }
 
 function waitForMaintenance(turn: Turn): void {
   startJob(turn, 'maintenance', maintenanceStartMs(runOf(turn).version) + turn.latencies.dhcp);
 }
 
-function takeInline(turn: Turn, key: string): boolean {
+function loadInlineConfig(turn: Turn, key: string): boolean {
   try {
     const text = inlineConfigOf(commandLineOf(turn), key);
     return text !== undefined && take(turn, text);
@@ -84,7 +84,7 @@ function take(turn: Turn, text: string): boolean {
   const facts = turn.read(text);
   if (!facts.isComplete) {
     updateRun(turn, { config: { text, facts } });
-    countRevision(turn, 'active');
+    bumpRevision(turn, 'active');
     return false;
   }
   storeConfig(turn, text);

@@ -10,7 +10,7 @@ import {
   refusesApplyBeforeReboot,
   refusesUnknownApplyMode,
 } from '../versions.ts';
-import { activateConfig, countRevision, storeConfig } from './boot.ts';
+import { activateConfig, bumpRevision, storeConfig } from './boot.ts';
 import { readConfig } from './config.ts';
 import { needsReboot } from './reboot-rules.ts';
 import { refuse, type Refusal } from './refusal.ts';
@@ -43,7 +43,8 @@ export function applyConfiguration(
   validator: ConfigValidator,
 ): ApplyReply | Refusal {
   const isMaintenance = runOf(turn).config?.facts.isComplete !== true;
-  if (isMaintenance && !maintenanceIsFullApi(runOf(turn).version)) return applyToSmallServer(turn, request, validator);
+  if (isMaintenance && !maintenanceIsFullApi(runOf(turn).version))
+    return applyOnLegacyMaintenanceServer(turn, request, validator);
   if (runOf(turn).isApplyRebooting === true && refusesApplyBeforeReboot(runOf(turn).version))
     return refuse(
       'FailedPrecondition',
@@ -116,7 +117,7 @@ function activate(turn: Turn, config: ActiveConfig): void {
   }
   const { facts } = (machineOf(turn).ignoresConfig === true ? runOf(turn).config : undefined) ?? config;
   updateRun(turn, { config: { ...config, facts }, apiGeneration: runOf(turn).apiGeneration + 1 });
-  countRevision(turn, 'active');
+  bumpRevision(turn, 'active');
   refreshStatus(turn);
 }
 
@@ -127,7 +128,7 @@ export function revertTrial(turn: Turn): void {
   const { trial: _, config: __, ...rest } = runOf(turn);
   const previous = trial.previous === undefined ? {} : { config: trial.previous };
   updateMachine(turn, { run: { ...rest, ...previous, apiGeneration: rest.apiGeneration + 1 } });
-  countRevision(turn, 'active');
+  bumpRevision(turn, 'active');
   refreshStatus(turn);
 }
 
@@ -138,7 +139,11 @@ function endTrial(turn: Turn): void {
 }
 
 /** The maintenance server of 1.11 and 1.12. Every supported mode just loads the config, and the reply has no details. */
-function applyToSmallServer(turn: Turn, request: ApplyRequest, validator: ConfigValidator): ApplyReply | Refusal {
+function applyOnLegacyMaintenanceServer(
+  turn: Turn,
+  request: ApplyRequest,
+  validator: ConfigValidator,
+): ApplyReply | Refusal {
   const served: readonly ApplyMode[] = ['try', 'reboot', 'auto'];
   const run = runOf(turn);
   if (!served.includes(request.mode)) {

@@ -11,20 +11,20 @@ import { networkOf } from './network.ts';
 import { startInstall, startStagedUpgrade } from './install.ts';
 import { ETCD_WAITS, setHealth, setService } from './services.ts';
 import { refreshStatus, setStage } from './status.ts';
-import { surroundingsFor } from './surroundings.ts';
+import { physicalNetworkFor } from './surroundings.ts';
 import { emit, machineNow, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
-import { askTrustd } from './follow-secrets.ts';
+import { requestWorkerCertificate } from './follow-secrets.ts';
 
 /** Writes the config where the next boot finds it: to STATE when installed, else only into memory. */
 export function storeConfig(turn: Turn, text: string): void {
   const { installation } = machineOf(turn);
   if (installation !== undefined) updateMachine(turn, { installation: { ...installation, config: text } });
   updateRun(turn, { stored: text });
-  countRevision(turn, 'persistent');
+  bumpRevision(turn, 'persistent');
 }
 
 /** Bumps a config's revision and timestamp, which show whether the active or the persistent config is newer. */
-export function countRevision(turn: Turn, id: 'active' | 'persistent'): void {
+export function bumpRevision(turn: Turn, id: 'active' | 'persistent'): void {
   const { revisions = {} } = runOf(turn);
   const version = (revisions[id]?.version ?? 0) + 1;
   updateRun(turn, { revisions: { ...revisions, [id]: { version, at: machineNow(turn) } } });
@@ -40,9 +40,9 @@ export function activateConfig(turn: Turn, text: string): void {
     api: { kind: 'down' },
     apiGeneration: run.apiGeneration + 1,
   });
-  countRevision(turn, 'active');
+  bumpRevision(turn, 'active');
   ensureCluster(turn, facts);
-  if (wasListening || machineOf(turn).surroundings === undefined) fitSurroundings(turn, facts);
+  if (wasListening || machineOf(turn).surroundings === undefined) inferPhysicalNetwork(turn, facts);
   const network = networkOf(machineOf(turn), facts.network, turn.world.seed);
   emit(turn, {
     kind: 'address',
@@ -67,14 +67,14 @@ export function activateConfig(turn: Turn, text: string): void {
 }
 
 /** Assumes that the network around a new node matches its first config. */
-function fitSurroundings(turn: Turn, facts: ConfigFacts): void {
+function inferPhysicalNetwork(turn: Turn, facts: ConfigFacts): void {
   const { surroundings: _, ...bare } = machineOf(turn);
   const network = networkOf(bare, facts.network, turn.world.seed);
-  updateMachine(turn, { surroundings: surroundingsFor(network, bare.definition.networks) });
+  updateMachine(turn, { surroundings: physicalNetworkFor(network, bare.definition.networks) });
 }
 
 /** Called when the last maintenance stream closes, so that the secured API can start early. */
-export function hastenHandover(turn: Turn): void {
+export function startSecureApiEarly(turn: Turn): void {
   const { run, jobs } = machineOf(turn);
   const due = jobs['secure-api'];
   if (run === undefined || due === undefined || run.api.kind !== 'down') return;
@@ -86,7 +86,7 @@ export function hastenHandover(turn: Turn): void {
 export function secureApi(turn: Turn): void {
   const { config } = runOf(turn);
   if (config === undefined) return;
-  if (config.facts.role === 'worker' && !askTrustd(turn)) {
+  if (config.facts.role === 'worker' && !requestWorkerCertificate(turn)) {
     startJob(turn, 'secure-api', 1_000);
     return;
   }

@@ -64,7 +64,7 @@ export function largestFree(diskSizeBytes: number, content: DiskContent): Range 
 }
 
 /** How many bytes a partition can grow in place. */
-export function freeBehind(diskSizeBytes: number, content: DiskContent, partition: Partition): number {
+export function freeBytesAfter(diskSizeBytes: number, content: DiskContent, partition: Partition): number {
   const end = alignUp(partition.offset + partition.size);
   const range = freeRanges(diskSizeBytes, content).find((candidate) => candidate.offset === end);
   return range === undefined ? 0 : range.offset + range.size - (partition.offset + partition.size);

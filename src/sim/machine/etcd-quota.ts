@@ -4,7 +4,7 @@ import { DEFAULT_QUOTA_BYTES, memberOf, raiseAlarms, updateMember } from '../clu
 import { clusterOf, runOf, updateCluster, type Turn } from './turn.ts';
 
 /** Updates the member's quota. A new value applies only when etcd starts, since etcd reads its arguments once. */
-export function followQuota(turn: Turn): void {
+export function reconcileEtcdQuota(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   const { etcd: phase, bootId, config } = runOf(turn);

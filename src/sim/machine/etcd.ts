@@ -159,7 +159,7 @@ export function etcdImagePulled(turn: Turn): void {
   startJob(turn, 'etcd-start', turn.latencies.etcdStart);
 }
 
-export function etcdDirectoryMade(turn: Turn): void {
+export function etcdDirectoryCreated(turn: Turn): void {
   updateRun(turn, { etcdDirectory: true });
 }
 

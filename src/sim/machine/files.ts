@@ -44,7 +44,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ['/etc/hostname', `${view.network.hostname}\n`],
     ['/etc/resolv.conf', view.network.nameservers.map((server) => `nameserver ${server}\n`).join('')],
     ['/etc/cri/containerd.toml', containerdConfig(view)],
-    ['/etc/cri/conf.d/cri.toml', containerdParts(view)],
+    ['/etc/cri/conf.d/cri.toml', containerdConfigFragments(view)],
     ...(runningExtensions(view).includes('firecracker') ? ([['/usr/local/bin/firecracker', '']] as const) : []),
     ...deviceFiles(view),
     ...kubeletFiles(view),
@@ -77,7 +77,7 @@ function machineFile({ run }: RunningView, path: string): readonly string[] {
 }
 
 /** The parts that the config adds to containerd's configuration; the shipped parts are not simulated (siderolabs/talos controllers/cri). */
-function containerdParts(view: RunningView): string {
+function containerdConfigFragments(view: RunningView): string {
   const documents = view.run.config?.facts.documents ?? [];
   const own = documents.flatMap((document) =>
     textAt(document, 'kind') === 'CRICustomizationConfig' ? [textAt(document, 'content') ?? ''] : [],

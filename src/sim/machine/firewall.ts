@@ -37,7 +37,7 @@ function ruleOf(rule: Tree): FirewallRule {
  * By default all traffic is accepted, and a rule restricts its ports to its subnets. With `ingress: block`, only traffic that matches a rule
  * is accepted (network/nftables_chain_config.go).
  */
-export function takesConnections(
+export function acceptsConnections(
   firewall: DesiredFirewall | undefined,
   port: number,
   neighbours: readonly string[],

@@ -36,8 +36,8 @@ export interface TrackedComponent {
 
 export type TrackedComponents = Readonly<Record<string, TrackedComponent>>;
 
-export function followConfig(turn: Turn): void {
-  noteWanted(turn);
+export function reconcileComponentConfigs(turn: Turn): void {
+  recordDesiredVersions(turn);
   if (runOf(turn).kubelet !== 'down')
     for (const part of [NODE_IP, CERTIFICATE_NAMES])
       if (runOf(turn).following[part]?.started === undefined) noteStart(turn, part);
@@ -58,7 +58,7 @@ export function replaceChangedPods(turn: Turn): void {
   for (const pod of outdatedComponents(turn).filter(isPod)) restartPod(turn, pod);
 }
 
-function noteWanted(turn: Turn): void {
+function recordDesiredVersions(turn: Turn): void {
   const { config, following } = runOf(turn);
   if (config === undefined) return;
   const all = { ...desiredVersions(config.facts), ...desiredNodeIdentity(turn, following[CERTIFICATE_NAMES]?.wanted) };
@@ -73,7 +73,7 @@ function noteWanted(turn: Turn): void {
 }
 
 export function noteStart(turn: Turn, part: string): void {
-  noteWanted(turn);
+  recordDesiredVersions(turn);
   const { following, config } = runOf(turn);
   const own = following[part];
   if (own === undefined) return;

@@ -66,12 +66,12 @@ function nodeSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined): reado
 }
 
 /** Whether the config explicitly excludes this address from the node IPs. */
-export function isLeftOut(facts: Pick<ConfigFacts, 'documents'>, ip: string): boolean {
+export function isExcludedFromNodeIps(facts: Pick<ConfigFacts, 'documents'>, ip: string): boolean {
   return nodeSubnetsOf(facts).some((subnet) => subnet.replace(/\/(?:32|128)$/, '') === `!${ip}`);
 }
 
 /** Updates the member's peer URL once etcd is healthy, which requires quorum (etcd/advertised_peer.go). */
-export function followPeerAddress(turn: Turn): void {
+export function reconcilePeerUrl(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   const url = peerUrlOf(turn);

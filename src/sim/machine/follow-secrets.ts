@@ -34,7 +34,7 @@ function runningControlPlanes(turn: Turn, { clusterKey }: ConfigFacts): readonly
  * Requests a certificate for the worker if needed, and returns whether it has a current one. The token must match trustd's, and the worker
  * must trust trustd's CA.
  */
-export function askTrustd(turn: Turn): boolean {
+export function requestWorkerCertificate(turn: Turn): boolean {
   const { config, apiCertificate, apiGeneration } = runOf(turn);
   if (config === undefined) return false;
   const { facts } = config;
@@ -62,19 +62,19 @@ function certificateRequestKey(facts: ConfigFacts): string {
   return asked;
 }
 
-export function followSecrets(turn: Turn): void {
+export function reconcileCertificateTrust(turn: Turn): void {
   const { config, api } = runOf(turn);
   if (config === undefined) return;
-  if (config.facts.role === 'controlplane') followEtcdCa(turn, config.facts);
-  else if (api.kind === 'secure') askTrustd(turn);
-  followKubeletCa(turn, config.facts);
+  if (config.facts.role === 'controlplane') reconcileEtcdCa(turn, config.facts);
+  else if (api.kind === 'secure') requestWorkerCertificate(turn);
+  reconcileKubeletCa(turn, config.facts);
 }
 
 /**
  * etcd keeps the CA that it started with, but Talos rewrites the certificates at once (etcd/pki.go). A member therefore works only while its
  * startup CA matches both its config and the CA of most running members.
  */
-function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
+function reconcileEtcdCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
   const member = cluster && memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined || wanted === undefined || runOf(turn).etcd !== 'running') return;
@@ -92,7 +92,7 @@ function followEtcdCa(turn: Turn, facts: ConfigFacts): void {
  * Talos deletes a kubelet's certificate when the issuing CA is no longer accepted. The kubelet then needs the bootstrap token to get a new one
  * (k8s/kubelet_service.go).
  */
-function followKubeletCa(turn: Turn, facts: ConfigFacts): void {
+function reconcileKubeletCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
   if (cluster === undefined || kubelet === 'down') return;
   const { acceptedCas, bootstrapToken } = facts.secrets.kubelet;

@@ -17,7 +17,7 @@ export interface ImageLoad {
 }
 
 /** The assumed base usage of EPHEMERAL: system images, logs and etcd. */
-const OWN_BYTES = 2 * 2 ** 30;
+const BASE_USAGE_BYTES = 2 * 2 ** 30;
 const EVICTION_PERCENT = 85;
 
 export interface ImageSpace {
@@ -29,7 +29,7 @@ export interface ImageSpace {
 export function imageSpace(machine: Machine): ImageSpace {
   const sizeBytes = findPartition(machine, 'EPHEMERAL')?.partition.size ?? 0;
   const { unusedBytes = 0, pulling } = machine.imageLoad ?? {};
-  const needed = OWN_BYTES + 2 * (pulling?.sizeBytes ?? 0);
+  const needed = BASE_USAGE_BYTES + 2 * (pulling?.sizeBytes ?? 0);
   const { high, low } = imageThresholds(machine.run?.config?.facts.documents ?? []);
   const isCleared = high < EVICTION_PERCENT && needed + unusedBytes >= (sizeBytes * high) / 100;
   const kept = isCleared ? Math.max(0, Math.min(unusedBytes, (sizeBytes * low) / 100 - needed)) : unusedBytes;

@@ -1,6 +1,6 @@
 /** Installs Talos: chooses the disk and image, and writes the disk's new content. */
 import type { BootImage } from '../definition.ts';
-import { hasApiDuringInstall, hasUnattendedInstall, installerTakesHost, parseTalosVersion } from '../versions.ts';
+import { hasApiDuringInstall, hasUnattendedInstall, installerSupportsHost, parseTalosVersion } from '../versions.ts';
 import { seededUuid } from '../seeded.ts';
 import type { DesiredInstall } from './config.ts';
 import { allocate, BLANK, type DiskContent } from './disk-content.ts';
@@ -74,7 +74,7 @@ export function startStagedUpgrade(turn: Turn): boolean {
 /** The installer's error message if it cannot upgrade this machine. */
 export function whyUpgradeFails(turn: Turn, image: BootImage): string | undefined {
   const { version } = runOf(turn);
-  return installerTakesHost(parseTalosVersion(image.talos), version)
+  return installerSupportsHost(parseTalosVersion(image.talos), version)
     ? machineOf(turn).installError
     : `pre-flight checks failed: host version ${version.text} cannot be upgraded to Talos ${image.talos}`;
 }

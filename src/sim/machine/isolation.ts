@@ -1,15 +1,15 @@
 /** Updates a machine's cluster membership when its network isolates it, and when it reconnects. */
 import { memberOf, updateMember, votersOf } from '../cluster/etcd.ts';
 import { setApiServer } from '../cluster/kubernetes.ts';
-import { takesConnections } from './firewall.ts';
+import { acceptsConnections } from './firewall.ts';
 import { networkOf, type EffectiveNetwork } from './network.ts';
-import { withdraw } from './power.ts';
+import { markDownInCluster } from './power.ts';
 import type { Isolation, Run } from './state.ts';
 import { clusterOf, machineOf, runOf, updateCluster, updateMachine, updateRun, type Turn } from './turn.ts';
 
 const ETCD_PEER_PORT = 2380;
 
-export function followNetwork(turn: Turn): void {
+export function reconcileIsolation(turn: Turn): void {
   const run = runOf(turn);
   const network = networkOf(machineOf(turn), run.config?.facts.network, turn.world.seed);
   const isolation = isolationOf(run, network);
@@ -29,7 +29,7 @@ export function openAddresses(
     : [];
   if (firewall === undefined) return reached.map(({ ip }) => ip);
   const neighbours = reached.filter(({ source }) => source !== 'vip').map(({ ip, prefix }) => `${ip}/${prefix}`);
-  return takesConnections(firewall, port, neighbours) ? reached.map(({ ip }) => ip) : [];
+  return acceptsConnections(firewall, port, neighbours) ? reached.map(({ ip }) => ip) : [];
 }
 
 function isolationOf(run: Run, network: EffectiveNetwork): Isolation | undefined {
@@ -49,7 +49,7 @@ function isolate(turn: Turn, isolation: Isolation): void {
   const isKnown = Object.values(cluster.kubernetes.nodes).some(
     (node) => node.machine === turn.name && node.isKubeletUp,
   );
-  if (isolation === 'all' && (member?.isUp === true || isKnown)) withdraw(turn);
+  if (isolation === 'all' && (member?.isUp === true || isKnown)) markDownInCluster(turn);
   else if (member?.isUp === true)
     updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isUp: false }) });
 }

@@ -7,7 +7,7 @@ import { secureApi } from './boot.ts';
 import { revertTrial } from './apply.ts';
 import {
   checkEtcd,
-  etcdDirectoryMade,
+  etcdDirectoryCreated,
   etcdImageOf,
   etcdImagePulled,
   etcdStarted,
@@ -118,7 +118,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     keepImage(turn, etcdImageOf(turn));
     etcdImagePulled(turn);
   },
-  'etcd-directory': etcdDirectoryMade,
+  'etcd-directory': etcdDirectoryCreated,
   'etcd-start': etcdStarted,
   'etcd-health': checkEtcd,
   'etcd-join': joinEtcd,

@@ -5,7 +5,7 @@
 import { isRecord } from '../../base/record.ts';
 import { stringify } from 'yaml';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isBeyondTables, OLDEST, tablesOf } from '../../catalog/versions.ts';
+import { isBeyondTables, OLDEST, releaseWithTables } from '../../catalog/versions.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
 import type { ConfigFinding } from '../../talos/documents/finding.ts';
 import { hasNetworkDocuments, type TalosVersion } from '../versions.ts';
@@ -86,7 +86,7 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
   }
   const isKnown = isAtLeastMinor(version.text, OLDEST.minor) && !isBeyondTables(version.text);
   // A Talos newer than the tables may have document kinds that they do not list.
-  if (!isKnown || documentTable(tablesOf(version.text).minor).kinds.has(kind)) return undefined;
+  if (!isKnown || documentTable(releaseWithTables(version.text).minor).kinds.has(kind)) return undefined;
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }
 

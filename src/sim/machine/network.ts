@@ -9,7 +9,7 @@ import { seededHex } from '../seeded.ts';
 import type { DesiredLink, DesiredNetwork, DesiredRoute } from './config-network.ts';
 import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
-import { isResolver, leadsTo, type Attachment } from './surroundings.ts';
+import { isResolver, isAddressReachable, type Attachment } from './surroundings.ts';
 import { at, flagAt, textAt } from './tree.ts';
 import { acceptedRoutes, usedRoutes, type DefaultRoute } from './default-routes.ts';
 
@@ -213,7 +213,7 @@ function isLost(
   const place = links.find(({ name }) => name === link);
   // A leased address is always reachable, and a dummy link is reached through the other links.
   if (surroundings === undefined || source !== 'configuration' || place === undefined) return false;
-  return place.kind !== 'dummy' && place.kind !== 'other' && !leadsTo(surroundings, ip, place);
+  return place.kind !== 'dummy' && place.kind !== 'other' && !isAddressReachable(surroundings, ip, place);
 }
 
 function hasWayOut(

@@ -2,7 +2,7 @@
 import { compareVersions } from '../../catalog/version.ts';
 import type { BootImage, BootSource, InitialAddress } from '../definition.ts';
 import { parseTalosVersion, skipsKexecOnArm } from '../versions.ts';
-import { withoutShared } from '../cluster/kube-vip.ts';
+import { releaseSharedAddress } from '../cluster/kube-vip.ts';
 import { setApiServer, withoutKubelet, withoutVips } from '../cluster/kubernetes.ts';
 import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { acquireConfig, argumentOf } from './acquire.ts';
@@ -72,7 +72,7 @@ function canKexec(turn: Turn): boolean {
 
 /** Marks the machine as down in its cluster, and discards its runtime state. */
 function goDown(turn: Turn): void {
-  withdraw(turn);
+  markDownInCluster(turn);
   if (machineOf(turn).run !== undefined) endRun(turn);
 }
 
@@ -80,13 +80,13 @@ function goDown(turn: Turn): void {
  * Marks this machine's etcd, API server and kubelet as down. An orderly shutdown releases the VIP before it stops etcd; otherwise the VIP
  * stays blocked until its lease expires.
  */
-export function withdraw(turn: Turn, vipLeaseMs: number = turn.latencies.vipLease): void {
+export function markDownInCluster(turn: Turn, vipLeaseMs: number = turn.latencies.vipLease): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
   const member = memberOf(cluster.etcd, turn.name);
   const etcd = member === undefined ? cluster.etcd : updateMember(cluster.etcd, member.id, { isUp: false });
   const kubernetes = withoutKubelet(setApiServer(cluster.kubernetes, turn.name, undefined), turn.name, turn.now);
-  const released = withoutShared(kubernetes, turn.name, turn.now, vipLeaseMs === 0);
+  const released = releaseSharedAddress(kubernetes, turn.name, turn.now, vipLeaseMs === 0);
   updateCluster(turn, { ...cluster, etcd, kubernetes: withoutVips(released, turn.name, turn.now + vipLeaseMs) });
 }
 
@@ -95,11 +95,12 @@ export function bootKernel(turn: Turn): void {
   const { nextBoot, definition } = machineOf(turn);
   const first = nextBoot?.source;
   if (nextBoot !== undefined) updateMachine(turn, { nextBoot: undefined });
-  if (first !== 'setup') bootBy(turn, first === undefined ? definition.bootOrder : [first, ...definition.bootOrder]);
+  if (first !== 'setup')
+    bootInOrder(turn, first === undefined ? definition.bootOrder : [first, ...definition.bootOrder]);
 }
 
 export function bootInstalled(turn: Turn): void {
-  bootBy(turn, ['disk', ...machineOf(turn).definition.bootOrder]);
+  bootInOrder(turn, ['disk', ...machineOf(turn).definition.bootOrder]);
 }
 
 /** The image, command line and lease that a network boot produced. */
@@ -111,11 +112,11 @@ export interface ServedBoot {
   readonly lease: Pick<InitialAddress, 'ip' | 'prefix' | 'gateway'>;
 }
 
-export function takeNetworkAnswer(turn: Turn, served: ServedBoot | undefined): void {
+export function finishNetworkBoot(turn: Turn, served: ServedBoot | undefined): void {
   const { asksNetwork, leases } = machineOf(turn);
   updateMachine(turn, { asksNetwork: undefined });
   if (served === undefined) {
-    bootBy(turn, asksNetwork?.otherwise ?? []);
+    bootInOrder(turn, asksNetwork?.otherwise ?? []);
     return;
   }
   const { talos, schematic, commandLine, lease } = served;
@@ -131,7 +132,7 @@ interface BootChoice {
 }
 
 /** Boots from the first available source. If there is none, firmware with network boot enabled tries again. */
-function bootBy(turn: Turn, order: readonly BootSource[]): void {
+function bootInOrder(turn: Turn, order: readonly BootSource[]): void {
   const at = order.indexOf('network');
   const choice = bootChoice(machineOf(turn), at < 0 ? order : order.slice(0, at));
   if (choice !== undefined) boot(turn, choice);

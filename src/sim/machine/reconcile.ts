@@ -3,7 +3,7 @@
  * Level-triggered, so that nothing is lost when machines come and go.
  */
 import { kernelBootId } from './container.ts';
-import { hasQuorum, isServed, memberOf, takesWrites } from '../cluster/etcd.ts';
+import { hasQuorum, isServed, memberOf, acceptsWrites } from '../cluster/etcd.ts';
 import {
   isApiUp,
   registerNode,
@@ -20,12 +20,12 @@ import { seededUuid } from '../seeded.ts';
 import { componentImage, type Component } from './component-config.ts';
 import { CORDONED_BY_TALOS } from './drain.ts';
 import { completeBoot, etcdImageOf, hasImage, HEALTH_PERIOD_MS } from './etcd.ts';
-import { followQuota } from './etcd-quota.ts';
+import { reconcileEtcdQuota } from './etcd-quota.ts';
 import { extensionServices } from './extension-services.ts';
-import { followConfig, noteStart, type TrackedComponent } from './follow-config.ts';
-import { followPeerAddress, NODE_IP, ownAddresses } from './follow-place.ts';
+import { reconcileComponentConfigs, noteStart, type TrackedComponent } from './follow-config.ts';
+import { reconcilePeerUrl, NODE_IP, ownAddresses } from './follow-place.ts';
 import { reconcileInstall } from './install.ts';
-import { followNetwork } from './isolation.ts';
+import { reconcileIsolation } from './isolation.ts';
 import { networkOf } from './network.ts';
 import { mayWriteNode, nodeKeysOf } from './node-keys.ts';
 import { isHealthy, setService } from './services.ts';
@@ -33,7 +33,7 @@ import type { Run } from './state.ts';
 import { isEphemeralReady, reconcileVolumes } from './volumes.ts';
 import { startProblem, versionOfImage } from './start-problem.ts';
 import { nodeNameOf, refreshStatus } from './status.ts';
-import { followTime } from './time-sync.ts';
+import { reconcileTimeSync } from './time-sync.ts';
 import {
   clusterOf,
   hasJob,
@@ -46,7 +46,7 @@ import {
   type ClusterState,
   type Turn,
 } from './turn.ts';
-import { followSecrets } from './follow-secrets.ts';
+import { reconcileCertificateTrust } from './follow-secrets.ts';
 import { publishSecrets } from '../cluster/secret-objects.ts';
 
 export function reconcile(turn: Turn): void {
@@ -59,15 +59,15 @@ export function reconcile(turn: Turn): void {
   reconcileVolumes(turn);
   if (runOf(turn).services['cri']?.state === 'Waiting' && !hasJob(turn, 'cri') && isEphemeralReady(machineOf(turn)))
     startJob(turn, 'cri', 0);
-  followTime(turn);
+  reconcileTimeSync(turn);
   if (isHealthy(turn, 'cri') && runOf(turn).lacksTime !== true) startContainers(turn);
-  followConfig(turn);
-  followSecrets(turn);
-  followNetwork(turn);
+  reconcileComponentConfigs(turn);
+  reconcileCertificateTrust(turn);
+  reconcileIsolation(turn);
   const cluster = clusterOf(turn);
   if (cluster !== undefined) {
     if (run.config.facts.role === 'controlplane') {
-      followQuota(turn);
+      reconcileEtcdQuota(turn);
       reconcileControlPlane(turn, clusterOf(turn) ?? cluster);
       reconcileKubeVip(turn);
     }
@@ -130,7 +130,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
     !hasJob(turn, 'etcd-health')
   )
     startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
-  followPeerAddress(turn);
+  reconcilePeerUrl(turn);
   // Wait for the local etcd member, which kube-apiserver connects to (siderolabs/talos k8s/control_plane_static_pod.go).
   if (!isHealthy(turn, 'etcd') || run.kubelet !== 'healthy') return;
   const pods: readonly (readonly [Component, number])[] = [
@@ -188,7 +188,7 @@ export function apiServerReady(turn: Turn): void {
 }
 
 /** The configured VIP. Undefined if there is none or its link is missing, in which case no election is held. */
-function wantedVip(turn: Turn): string | undefined {
+function desiredVip(turn: Turn): string | undefined {
   const network = runOf(turn).config?.facts.network;
   const { ip, link } = network?.vip ?? {};
   const { links } = networkOf(machineOf(turn), network, turn.world.seed);
@@ -197,10 +197,10 @@ function wantedVip(turn: Turn): string | undefined {
 }
 
 function reconcileVip(turn: Turn, before: ClusterState): void {
-  const wish = wantedVip(turn);
+  const wish = desiredVip(turn);
   const cluster = withoutOtherVips(turn, before, wish);
   const member = memberOf(cluster.etcd, turn.name);
-  if (wish === undefined || member === undefined || member.isLearner || !takesWrites(cluster.etcd)) return;
+  if (wish === undefined || member === undefined || member.isLearner || !acceptsWrites(cluster.etcd)) return;
   const vip = cluster.kubernetes.vips[wish];
   if (vip?.owner !== undefined || hasJob(turn, 'vip-claim')) return;
   startJob(turn, 'vip-claim', Math.max(0, (vip?.freeAt ?? 0) - turn.now) + turn.latencies.vipClaim);
@@ -217,7 +217,7 @@ function withoutOtherVips(turn: Turn, cluster: ClusterState, wanted: string | un
 /** The first control plane to ask owns the address until its etcd session ends. */
 export function claimVip(turn: Turn): void {
   const cluster = clusterOf(turn);
-  const wish = wantedVip(turn);
+  const wish = desiredVip(turn);
   if (cluster === undefined || wish === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'running') return;
   const { vips } = cluster.kubernetes;
   const vip = vips[wish];
@@ -233,7 +233,7 @@ function reconcileNode(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
   if (cluster === undefined || run.kubelet !== 'healthy' || !isApiUp(cluster.kubernetes, cluster.etcd)) return;
-  if (run.isolation === 'all' || run.kubeletCa === null || !takesWrites(cluster.etcd)) return;
+  if (run.isolation === 'all' || run.kubeletCa === null || !acceptsWrites(cluster.etcd)) return;
   const node = cluster.kubernetes.nodes[nodeNameOf(turn)];
   if (node === undefined && run.hasRegistered) return;
   if (node === undefined || node.machine !== turn.name || !node.isKubeletUp) {

@@ -8,7 +8,7 @@ import { isContainer } from './container.ts';
 import { cordonForDrain } from './drain.ts';
 import { dropMember, whyMayNotLeave } from './etcd.ts';
 import { STAGED_KEY, whyUpgradeFails, writeBootEntry } from './install.ts';
-import { powerOff, prepareKexec, restartMachine, withdraw } from './power.ts';
+import { powerOff, prepareKexec, restartMachine, markDownInCluster } from './power.ts';
 import { setService } from './services.ts';
 import type { Sequence, SequenceOptions, Stage } from './state.ts';
 import { FALLBACK_KEY, setStage } from './status.ts';
@@ -232,7 +232,7 @@ function stopNode(turn: Turn): void {
 }
 
 function stopServices(turn: Turn): void {
-  withdraw(turn, 0);
+  markDownInCluster(turn, 0);
   for (const id of ['kubelet', 'etcd'])
     if (runOf(turn).services[id]?.state === 'Running') setService(turn, id, 'Stopping', 'Sending SIGTERM to task');
   updateRun(turn, { etcd: 'absent', kubelet: 'down', staticPods: {}, following: {} });

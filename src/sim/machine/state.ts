@@ -12,7 +12,7 @@ import { foreignContent } from './foreign-disk.ts';
 import type { TrackedComponents } from './follow-config.ts';
 import type { ImageLoad } from './image-space.ts';
 import type { WrittenFile } from './written-files.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { PhysicalNetwork } from './surroundings.ts';
 import type { Seed } from '../seeded.ts';
 
 export type Stage =
@@ -292,7 +292,7 @@ export interface Machine {
   /** Addresses that DHCP or the platform gives at this moment; faults may change them. */
   readonly leases: readonly InitialAddress[];
   /** The networks attached to the machine's ports. Absent until it has a config. */
-  readonly surroundings?: Surroundings;
+  readonly surroundings?: PhysicalNetwork;
   /** Names of disks that a fault has taken out. */
   readonly missingDisks: readonly string[];
   /** True while the disks trade names at every boot. */
@@ -338,7 +338,7 @@ export interface Machine {
 }
 
 export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
-  const installation = foundInstallation(definition);
+  const installation = initialInstallation(definition);
   return {
     definition,
     power: false,
@@ -367,7 +367,7 @@ export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
 }
 
 /** The initial installation: a Talos from any cluster that is already on a disk, or a container's diskless volumes. */
-function foundInstallation({ disks, platform, media }: MachineDefinition): Installation | undefined {
+function initialInstallation({ disks, platform, media }: MachineDefinition): Installation | undefined {
   if (platform === 'container' && media !== undefined) return { disk: '', current: media, images: [] };
   for (const { name, holds } of disks) {
     if (holds?.kind !== 'talos') continue;

@@ -6,7 +6,7 @@ import type { NetworkDefinition } from '../definition.ts';
 import { isInside, networkOf as subnetOf, parseCidr, parseIp } from '../../spec/ip.ts';
 import type { EffectiveNetwork } from './network.ts';
 
-export interface Surroundings {
+export interface PhysicalNetwork {
   /** Id 0 means packets without a tag. */
   readonly vlans: readonly number[];
   readonly subnets: readonly Subnet[];
@@ -29,7 +29,10 @@ export interface Attachment {
 }
 
 /** Builds surroundings that match `network`, plus any other declared networks. */
-export function surroundingsFor(network: EffectiveNetwork, others: readonly NetworkDefinition[] = []): Surroundings {
+export function physicalNetworkFor(
+  network: EffectiveNetwork,
+  others: readonly NetworkDefinition[] = [],
+): PhysicalNetwork {
   const own = network.addresses.flatMap(({ ip, prefix, link }): readonly Subnet[] => {
     const place = network.links.find(({ name }) => name === link);
     const cidr = parseCidr(`${ip}/${prefix}`);
@@ -48,7 +51,7 @@ function attachmentOf({ vlan, ports }: Attachment): Attachment {
 }
 
 /** Whether packets for the address reach the link that has it. */
-export function leadsTo({ subnets }: Surroundings, ip: string, { vlan, ports }: Attachment): boolean {
+export function isAddressReachable({ subnets }: PhysicalNetwork, ip: string, { vlan, ports }: Attachment): boolean {
   return subnets.some(
     (subnet) =>
       subnet.vlan === vlan &&
@@ -58,6 +61,6 @@ export function leadsTo({ subnets }: Surroundings, ip: string, { vlan, ports }: 
 }
 
 /** Public resolvers always answer. A private one answers only if the first config named it. */
-export function isResolver({ resolvers }: Surroundings, address: string): boolean {
+export function isResolver({ resolvers }: PhysicalNetwork, address: string): boolean {
   return resolvers.includes(address) || parseIp(address)?.range() === 'unicast';
 }

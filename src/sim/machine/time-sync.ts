@@ -7,7 +7,7 @@ import { logLine, machineOf, runOf, updateRun, type Turn } from './turn.ts';
 const WAITING = 'Waiting for time sync';
 
 /** A container uses its host's clock. Once synced, a node stays in sync. */
-export function followTime(turn: Turn): void {
+export function reconcileTimeSync(turn: Turn): void {
   const [machine, run] = [machineOf(turn), runOf(turn)];
   if (run.lacksTime === false) return;
   const { timeservers } = networkOf(machine, run.config?.facts.network, turn.world.seed);

@@ -10,7 +10,7 @@ import { resolveMaxSize } from './config-volumes.ts';
 import {
   allocate,
   BLANK,
-  freeBehind,
+  freeBytesAfter,
   largestFree,
   LINUX_FILESYSTEM,
   MIB,
@@ -138,7 +138,7 @@ function grown(settling: VolumePass, wish: DesiredVolume, { disk, partition }: F
   if (!wish.grow || wish.type !== 'partition') return { disk, partition };
   const content = contentOf(settling, disk.name);
   const most = wish.maxSize?.kind === 'bytes' ? wish.maxSize.bytes : Infinity;
-  const free = freeBehind(disk.sizeBytes, content, partition);
+  const free = freeBytesAfter(disk.sizeBytes, content, partition);
   const size = Math.min(partition.size + free, Math.max(most, partition.size));
   if (free <= MIB || size === partition.size) return { disk, partition };
   const larger = { ...partition, size };

@@ -5,7 +5,7 @@ import { sizeOf, propertyValue } from './vm-config.ts';
 
 const MIB = 2 ** 20;
 
-export interface VmParts extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected' | 'version'> {
+export interface VmContext extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected' | 'version'> {
   /** The ISO in the VM's CD drive. */
   readonly iso: SimulatedIso | undefined;
   /** The image that the system disk was imported from. */
@@ -30,7 +30,7 @@ export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>)
 
 const DISK = /^(scsi|virtio)\d+$/;
 
-export function machineOfVm(config: VmConfig, parts: VmParts): MachineDefinition {
+export function machineOfVm(config: VmConfig, parts: VmContext): MachineDefinition {
   const { iso, imported, leaseOf } = parts;
   const media = canStart(config, iso) ? iso?.boots : undefined;
   const image = media ?? imported?.boots;
@@ -68,7 +68,7 @@ function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
 }
 
 /** net.ifnames=0, which the nocloud image always has, gives the links plain names. */
-function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmParts): readonly LinkDefinition[] {
+function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmContext): readonly LinkDefinition[] {
   return keysLike(config, /^net\d+$/).map((key, index) => ({
     name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,
     mac: (propertyValue(config[key], 'virtio') ?? '').toLowerCase(),
@@ -81,7 +81,7 @@ function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmPa
   }));
 }
 
-function disksOf(config: VmConfig, { names, version }: VmParts): readonly DiskDefinition[] {
+function disksOf(config: VmConfig, { names, version }: VmContext): readonly DiskDefinition[] {
   const isVirtio = (config['scsihw'] ?? 'lsi').startsWith('virtio-scsi');
   return keysLike(config, DISK).flatMap((key): readonly DiskDefinition[] => {
     const sizeBytes = sizeOf(config[key]);

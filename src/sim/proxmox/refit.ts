@@ -7,7 +7,7 @@ import { wipeDisk, wipeSystemDisk } from '../machine/wipe.ts';
 import { currentDiskName } from '../machine/disk-names.ts';
 
 /** `lost` lists the kernel names of disks whose volumes were detached. */
-export function refit(turn: Turn, defined: MachineDefinition, lost: readonly string[]): void {
+export function updateHardware(turn: Turn, defined: MachineDefinition, lost: readonly string[]): void {
   const current = (name: string): string => currentDiskName(machineOf(turn), name);
   const definition = { ...defined, disks: defined.disks.map((disk) => ({ ...disk, name: current(disk.name) })) };
   const gone = lost.map(current);

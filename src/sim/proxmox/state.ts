@@ -3,11 +3,11 @@ import { seededUuid } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ProxmoxDefinition, SimulatedIso, VmConfig } from './definition.ts';
 import { diskNames, machineOfVm } from './machine-of-vm.ts';
-import { copyImage, refit } from './refit.ts';
-import { DRIVE, isHotPlugged, ownVolumes, storedOptions, whyNotPlugged, propertyValue } from './vm-config.ts';
+import { copyImage, updateHardware } from './refit.ts';
+import { DRIVE, isHotPlugged, ownVolumes, storedOptions, nicAttachError, propertyValue } from './vm-config.ts';
 
 /** Task durations. All are estimates, not measurements. */
-const DEFAULT_TAKES_MS = {
+const DEFAULT_TASK_DURATIONS_MS = {
   create: 4_000,
   start: 1_500,
   download: 20_000,
@@ -48,7 +48,7 @@ export class ProxmoxState {
   readonly images = new Map<string, SimulatedIso>();
   readonly offlineHosts: Set<string> = new Set();
   readonly #simulation: Simulation;
-  readonly #takesMs: Readonly<Record<keyof typeof DEFAULT_TAKES_MS, number>>;
+  readonly #takesMs: Readonly<Record<keyof typeof DEFAULT_TASK_DURATIONS_MS, number>>;
   readonly #vms = new Map<number, Vm>();
   readonly #tasks = new Map<string, Task>();
   readonly #timers = new Set<() => void>();
@@ -61,7 +61,7 @@ export class ProxmoxState {
   constructor(definition: ProxmoxDefinition, simulation: Simulation) {
     this.definition = definition;
     this.#simulation = simulation;
-    this.#takesMs = { ...DEFAULT_TAKES_MS, ...definition.takesMs };
+    this.#takesMs = { ...DEFAULT_TASK_DURATIONS_MS, ...definition.takesMs };
     for (const { config, ...vm } of definition.machines ?? [])
       this.#vms.set(vm.vmid, {
         ...vm,
@@ -121,7 +121,7 @@ export class ProxmoxState {
     Object.assign(vm.pending, this.#allocate(vm.vmid, form));
     for (const key of keys.reverted) delete vm.pending[key];
     for (const key of keys.deleted) vm.pending[key] = null;
-    const fault = this.isRunning(vm) ? whyNotPlugged(form, this.definition.bridges) : undefined;
+    const fault = this.isRunning(vm) ? nicAttachError(form, this.definition.bridges) : undefined;
     if (fault === undefined) this.#applyPending(vm);
     return this.#begin(vm, 'qmconfig', this.#takesMs.change, () =>
       fault === undefined ? 'OK' : `hotplug problem - ${fault}`,
@@ -141,7 +141,7 @@ export class ProxmoxState {
   resize(vm: Vm, disk: string, size: string): string {
     return this.#begin(vm, 'resize', this.#takesMs.change, () => {
       vm.config[disk] = (vm.config[disk] ?? '').replace(/size=\w+/, `size=${size}`);
-      this.#refit(vm);
+      this.#updateHardware(vm);
       return 'OK';
     });
   }
@@ -152,7 +152,7 @@ export class ProxmoxState {
       const stuck = ownVolumes(vm.vmid, vm.config).filter((volume) => this.definition.stuckVolumes?.includes(volume));
       this.#left.push(...stuck);
       for (const key of Object.keys(vm.config).filter((name) => DRIVE.test(name))) delete vm.config[key];
-      this.#refit(vm);
+      this.#updateHardware(vm);
       this.#vms.delete(vm.vmid);
       return stuck.length === 0 ? 'OK' : `WARNINGS: ${stuck.length}`;
     });
@@ -208,7 +208,7 @@ export class ProxmoxState {
       while (`unused${index}` in config) index += 1;
       config[`unused${index}`] = volume;
     }
-    this.#refit(vm);
+    this.#updateHardware(vm);
   }
 
   #start(vm: Vm): string {
@@ -220,16 +220,16 @@ export class ProxmoxState {
     );
     const absent = used.find((name) => !mappings.some(({ id, nodes }) => id === name && nodes.includes(vm.node)));
     if (absent !== undefined) return `PCI device mapping not found for '${absent}'`;
-    const cardFault = whyNotPlugged(vm.config, this.definition.bridges);
+    const cardFault = nicAttachError(vm.config, this.definition.bridges);
     if (cardFault !== undefined) return cardFault;
     if (Number(vm.config['memory']) * 2 ** 20 > memoryBytes) return 'start failed: QEMU exited with code 1';
-    this.#refit(vm, true);
+    this.#updateHardware(vm, true);
     this.#simulation.power(vm.name, 'on');
     return 'OK';
   }
 
   /** Updates the simulated machine's hardware. The machine is created at the VM's first start. */
-  #refit(vm: Vm, isStarting = false): void {
+  #updateHardware(vm: Vm, isStarting = false): void {
     const isThere = this.#simulation.names.includes(vm.name);
     if (!isThere && !isStarting) return;
     const [before, names] = [vm.disks, diskNames(vm.config, vm.disks)];
@@ -242,7 +242,7 @@ export class ProxmoxState {
     if (!isThere) this.#simulation.add(definition);
     const gone = [...before].flatMap(([volume, name]) => (names.has(volume) ? [] : name));
     this.#simulation.act(vm.name, (turn) => {
-      refit(turn, definition, gone);
+      updateHardware(turn, definition, gone);
       if (copy !== undefined && imported?.boots !== undefined && !before.has(copy.volume))
         copyImage(turn, copy.name, imported.boots);
     });

@@ -65,7 +65,7 @@ export function isHotPlugged(key: string, from: string | undefined, to: string |
 }
 
 /** A config may name any bridge and MTU. They are checked only when a card is plugged in. */
-export function whyNotPlugged(
+export function nicAttachError(
   config: VmConfig,
   bridges: Readonly<Record<string, number>> | undefined,
 ): string | undefined {

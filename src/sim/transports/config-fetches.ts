@@ -1,7 +1,7 @@
 /** Runs the config download for each machine that needs one, and cancels it when that boot ends. */
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/system.ts';
-import { commandLineOf, takeDownloaded } from '../machine/acquire.ts';
+import { commandLineOf, loadDownloadedConfig } from '../machine/acquire.ts';
 import { textAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import type { Simulation } from '../simulation.ts';
@@ -80,7 +80,7 @@ async function fetchOnce(simulation: Simulation, name: string, errand: FetchHook
     trusted: trustedBy(view),
   });
   errand.signal.throwIfAborted();
-  return simulation.act(name, (turn) => takeDownloaded(turn, text, simulation.validator));
+  return simulation.act(name, (turn) => loadDownloadedConfig(turn, text, simulation.validator));
 }
 
 function variablesOf({ machine, network }: MachineView): UrlVariables {

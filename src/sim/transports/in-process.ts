@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import type { Transport } from '@connectrpc/connect';
-import { judgeClientCertificate, type Caller } from '../api/caller.ts';
+import { verifyClientCertificate, type Caller } from '../api/caller.ts';
 import { CertificateCache } from '../api/certificate-book.ts';
-import { ResourceStores, StreamCount, type Served } from '../api/call.ts';
+import { ResourceStores, StreamCount, type ServedNode } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
 import { trustdRoutes } from '../api/trustd.ts';
 import { answerKubernetes } from '../cluster/api-server.ts';
@@ -63,7 +63,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
     const key = `${machine} ${caller.kind === 'anonymous' ? '' : caller.roles.join()}`;
     const found = transports.get(key);
     if (found !== undefined) return found;
-    const served: Served = { simulation, machine, stores, streams, peer: { caller, break: () => undefined } };
+    const served: ServedNode = { simulation, machine, stores, streams, peer: { caller, break: () => undefined } };
     const made = createDirectTransport(talosRoutes(served));
     transports.set(key, made);
     return made;
@@ -198,7 +198,7 @@ function verifyHandshake({ simulation, book, view, host }: Handshake, caller: In
   const skew = view.machine.clockSkewMs;
   if (skew > 0) return networkError('CERT_NOT_YET_VALID', 'certificate is not yet valid');
   if (skew < -DAY_MS) return networkError('CERT_HAS_EXPIRED', 'certificate has expired');
-  const verdict = judgeClientCertificate(caller.certPem, {
+  const verdict = verifyClientCertificate(caller.certPem, {
     authorities: clientCas,
     nowMs: simulation.clock.now() + skew,
     book,

@@ -4,11 +4,11 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { keyForNode } from '../../pki/keys.ts';
+import { toOpenSslPem } from '../../pki/keys.ts';
 import { answerKubernetes } from '../cluster/api-server.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ServerIdentity } from './certificates.ts';
-import type { Generation } from './listener.ts';
+import type { ServerGeneration } from './listener.ts';
 
 export interface KubernetesServerOptions {
   readonly simulation: Simulation;
@@ -19,12 +19,12 @@ export interface KubernetesServerOptions {
 /** Responses above this size are gzipped (k8s.io/apiserver pkg/endpoints/handlers/responsewriters/writers.go). */
 const GZIP_BYTES = 128 * 1024;
 
-export function createKubernetesServer({ simulation, machine, identity }: KubernetesServerOptions): Generation {
+export function createKubernetesServer({ simulation, machine, identity }: KubernetesServerOptions): ServerGeneration {
   const open = new Set<Socket>();
   const server = createServer(
     {
       cert: identity.pair.crt,
-      key: keyForNode(identity.pair.key),
+      key: toOpenSslPem(identity.pair.key),
       requestCert: true,
       rejectUnauthorized: false,
       ca: [...(identity.clientAuthorities ?? [])],

@@ -4,7 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../../base/world.ts';
 
 /** The TLS server for one generation of a machine's API. It is handed raw connections. */
-export interface Generation {
+export interface ServerGeneration {
   take(socket: Socket): void;
   /** No new requests; open streams may end by themselves. */
   retire(): void;
@@ -26,15 +26,15 @@ export interface DesiredListener {
   readonly keepsOpen: boolean;
   readonly isSilent: boolean;
   /** Creates the server. Absent if nothing should listen. */
-  readonly make?: () => Promise<Generation | undefined>;
+  readonly make?: () => Promise<ServerGeneration | undefined>;
 }
 
 /** The listening sockets of one API of one machine, and the TLS server that currently handles their connections. */
 export class Listener {
   readonly #isReal: boolean;
   #key = '';
-  #generation: Generation | undefined;
-  #former: Generation[] = [];
+  #generation: ServerGeneration | undefined;
+  #former: ServerGeneration[] = [];
   #bootId = '';
   #servers: Server[] = [];
   #address: SocketAddress | undefined;
@@ -78,7 +78,7 @@ export class Listener {
   }
 
   /** Closes the open connections of earlier generations, after a moment for replies that are on their way. */
-  #drop(latest: Generation | undefined): void {
+  #drop(latest: ServerGeneration | undefined): void {
     const leaving = [...this.#former, ...(latest === undefined ? [] : [latest])];
     this.#former = [];
     latest?.retire();

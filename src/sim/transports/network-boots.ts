@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { openDhcpPort } from '../firmware/dhcp-port.ts';
 import { bootFromNetwork, type NetworkBoot } from '../firmware/network-boot.ts';
-import { takeNetworkAnswer, type ServedBoot } from '../machine/power.ts';
+import { finishNetworkBoot, type ServedBoot } from '../machine/power.ts';
 import type { Machine } from '../machine/state.ts';
 import type { Simulation } from '../simulation.ts';
 
@@ -14,17 +14,17 @@ export interface NetworkBootsOptions {
   onConsole(machine: string, line: string): void;
 }
 
-type Asking = NonNullable<Machine['asksNetwork']>;
+type PendingNetworkBoot = NonNullable<Machine['asksNetwork']>;
 
 /** Returns a function that stops all network boots. */
 export async function answerNetworkBoots({ simulation, address, onConsole }: NetworkBootsOptions): Promise<() => void> {
   const port = await openDhcpPort(address);
   const clock = wallClock;
-  const errands = new Map<string, { readonly asking: Asking; readonly controller: AbortController }>();
+  const errands = new Map<string, { readonly asking: PendingNetworkBoot; readonly controller: AbortController }>();
   let xid = 0x1c_00_00_00;
   const nextXid = (): number => (xid += 1);
 
-  async function run(name: string, asking: Asking, signal: AbortSignal): Promise<void> {
+  async function run(name: string, asking: PendingNetworkBoot, signal: AbortSignal): Promise<void> {
     const { links, uuid, serial, arch, manufacturer = '', productName: product = '' } = definitionOf(name);
     const { mac = '' } = links[0] ?? {};
     const hardware = { mac, uuid, serial, arch, manufacturer, product };
@@ -34,7 +34,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
     );
     if (signal.aborted || simulation.view(name).machine.asksNetwork !== asking) return;
     if (boot.kind === 'next') print(boot.why);
-    simulation.act(name, (turn) => takeNetworkAnswer(turn, servedBy(boot)));
+    simulation.act(name, (turn) => finishNetworkBoot(turn, servedBy(boot)));
   }
 
   function definitionOf(name: string): Machine['definition'] {

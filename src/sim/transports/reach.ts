@@ -1,6 +1,6 @@
 /** Finds the machine that answers at an address of the simulated network at this moment. */
 import { isApiUp } from '../cluster/kubernetes.ts';
-import { isLeftOut } from '../machine/follow-place.ts';
+import { isExcludedFromNodeIps } from '../machine/follow-place.ts';
 import { openAddresses } from '../machine/isolation.ts';
 import { isRunningView, type RunningView } from '../machine/resources/resource.ts';
 import type { PemPair } from '../../pki/pem.ts';
@@ -70,7 +70,7 @@ function endpointViews(simulation: Simulation, host: string, port: number): read
 /** Whether the address floats between the control planes, and so has no external load balancer. */
 export function isFloatingAddress({ run }: RunningView, host: string): boolean {
   const facts = run.config?.facts;
-  return facts !== undefined && (host === facts.network.vip?.ip || isLeftOut(facts, host));
+  return facts !== undefined && (host === facts.network.vip?.ip || isExcludedFromNodeIps(facts, host));
 }
 
 export function endpointOf(view: RunningView): { readonly host: string; readonly port: number } | undefined {

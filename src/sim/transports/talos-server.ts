@@ -3,13 +3,13 @@ import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { createContextValues, type ConnectRouter } from '@connectrpc/connect';
-import { keyForNode } from '../../pki/keys.ts';
+import { toOpenSslPem } from '../../pki/keys.ts';
 import { hasOnlyClientAuth, rolesOf, type Caller } from '../api/caller.ts';
 import { PEER_KEY, type Peer } from '../api/call.ts';
 import { requiresTls13, type TalosVersion } from '../versions.ts';
 import type { ServerIdentity } from './certificates.ts';
 import { createGrpcHandler } from './grpc-server.ts';
-import type { Generation } from './listener.ts';
+import type { ServerGeneration } from './listener.ts';
 import { inTurn } from './turns.ts';
 
 export interface TalosServerOptions {
@@ -21,12 +21,12 @@ export interface TalosServerOptions {
 /** Talos' maximum gRPC message size, for requests and responses. */
 const MESSAGE_LIMIT = 32 * 2 ** 20;
 
-export function createTalosServer({ routes, identity, version }: TalosServerOptions): Generation {
+export function createTalosServer({ routes, identity, version }: TalosServerOptions): ServerGeneration {
   const handler = createGrpcHandler({ routes, maxMessageBytes: MESSAGE_LIMIT });
   const asksClients = identity.clientAuthorities !== undefined;
   const server = createSecureServer({
     cert: identity.pair.crt,
-    key: keyForNode(identity.pair.key),
+    key: toOpenSslPem(identity.pair.key),
     minVersion: requiresTls13(version) ? 'TLSv1.3' : 'TLSv1.2',
     requestCert: asksClients,
     rejectUnauthorized: asksClients,

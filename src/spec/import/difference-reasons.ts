@@ -3,7 +3,7 @@ import { durationText } from '../../talos/meta/duration.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
 import { fieldKind } from './field-kind.ts';
-import { isOnlyOff } from './off-by-default.ts';
+import { isEquivalentToUnset } from './off-by-default.ts';
 import { sameImage, STOCK_IMAGE } from './image-references.ts';
 
 export interface RawDifference {
@@ -271,9 +271,9 @@ const REASONS: readonly Reason[] = [
     matches: ({ document, path, was, is, configs }) =>
       document === 'v1alpha1' &&
       was === undefined &&
-      (isOnlyOff(path, is) ||
+      (isEquivalentToUnset(path, is) ||
         (path === 'machine.features.kubePrism.port' &&
-          isOnlyOff(
+          isEquivalentToUnset(
             'machine.features.kubePrism',
             valueAt(configs.is.get(document), 'machine', 'features', 'kubePrism'),
           ))),

@@ -64,16 +64,16 @@ export function factored(draft: SpecDraft): FactoredSpec {
   const isForRole = ({ reach }: DraftPatch): boolean => reach !== 'these';
   // A patch shared by all control planes may not suit a future worker.
   const isForAll = roles.length > 1 ? isForRole : ({ reach }: DraftPatch): boolean => reach === 'any-role';
-  const everywhere = lifted(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
+  const everywhere = extractSharedValues(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
   const classes: DraftClass[] = [];
   const machines = new Map<string, RankedNode>();
   for (const role of roles) {
     const ofRole = everywhere.rest.filter((node) => node.role === role);
-    const common = lifted(ofRole, CLASS_KEYS, isForRole);
+    const common = extractSharedValues(ofRole, CLASS_KEYS, isForRole);
     classes.push({ ...common, name: role, values: { role, ...common.values } });
     for (const node of common.rest) machines.set(node.name, node);
     for (const group of groupsIn(common.rest, CLASS_KEYS, [...roles, ...draft.nodes.map(({ name }) => name)])) {
-      const shared = lifted(membersOf(group, common.rest), CLASS_KEYS, () => true);
+      const shared = extractSharedValues(membersOf(group, common.rest), CLASS_KEYS, () => true);
       classes.push({ ...shared, name: group.name, values: { extends: role, ...shared.values } });
       for (const node of shared.rest) machines.set(node.name, { ...node, className: group.name });
     }
@@ -96,7 +96,7 @@ function membersOf({ members }: MachineGroup, machines: readonly RankedNode[]): 
   return machines.filter(({ name }) => members.includes(name));
 }
 
-interface Lifted {
+interface SharedExtraction {
   readonly values: PlainMap;
   readonly patches: readonly DraftPatch[];
   readonly remarks: readonly Remark[];
@@ -104,11 +104,11 @@ interface Lifted {
 }
 
 /** Splits the machines' values into shared and remaining ones. For a single machine, only its role's patches count as shared. */
-function lifted(
+function extractSharedValues(
   machines: readonly RankedNode[],
   keys: readonly string[],
   mayLift: (patch: DraftPatch) => boolean,
-): Lifted {
+): SharedExtraction {
   const [first] = machines;
   const values = commonValues(machines, keys);
   const isAlone = first !== undefined && machines.length === 1;

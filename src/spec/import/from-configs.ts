@@ -63,7 +63,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   const machines = [...configs].map(([name, config]): ImportedNode => ({
     name,
     config,
-    takes: (key) => options.isUnfit?.(name, key) !== true && !setsKey(keptOf(config), key),
+    takes: (key) => options.isUnfit?.(name, key) !== true && !setsKey(keptPatches(config), key),
   }));
   const vip = sharedVip(machines);
   const subnet = sharedSubnet(all);
@@ -93,7 +93,7 @@ interface ImportedNode {
   readonly takes: (key: Key | 'vip') => boolean;
 }
 
-function keptOf({ kept }: MachineConfig): readonly DraftPatch[] {
+function keptPatches({ kept }: MachineConfig): readonly DraftPatch[] {
   return kept === undefined ? [] : [...kept.shared, ...kept.own];
 }
 
@@ -117,7 +117,7 @@ function sharedVip(machines: readonly ImportedNode[]): string | undefined {
     .filter(({ config }) => config.role === 'controlplane')
     .map((machine) => {
       const { config, takes } = machine;
-      if (!takes('vip') || setsKey(keptOf(config), 'links')) return undefined;
+      if (!takes('vip') || setsKey(keptPatches(config), 'links')) return undefined;
       const words = linksOf(machine, undefined);
       return words === undefined
         ? effectiveOf(config).vips.find((ip) => linkOfVip(config, ip) !== undefined)
@@ -237,7 +237,7 @@ function clusterValues(
   const planes = machines
     .filter(({ config }) => config.role === 'controlplane')
     .map(({ name, config }) => ({ name, ip: machineAddressing(config).ip, documents: config.documents }));
-  const kept = machines.flatMap(({ config }) => keptOf(config));
+  const kept = machines.flatMap(({ config }) => keptPatches(config));
   const words = Object.entries(
     importedNetworkKeys(
       plane,

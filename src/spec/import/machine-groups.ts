@@ -16,7 +16,7 @@ export interface MachineGroup {
 }
 
 /** The minimum number of characters that a class must save to make the file shorter. */
-const WORTH_A_CLASS = 60;
+const MIN_CHARACTERS_SAVED = 60;
 
 /** Returns disjoint groups. `taken` lists the names that a class must not use. */
 export function groupsIn(
@@ -54,7 +54,7 @@ function candidates(machines: readonly GroupedMachine[], keys: readonly string[]
     sets.set(key, { members, saved: (sets.get(key)?.saved ?? 0) + saved });
   }
   return [...sets.values()]
-    .filter(({ saved }) => saved >= WORTH_A_CLASS)
+    .filter(({ saved }) => saved >= MIN_CHARACTERS_SAVED)
     .toSorted((left, right) => right.saved - left.saved);
 }
 

@@ -22,12 +22,12 @@ const SWITCHES: readonly string[] = [
 ];
 
 /** True if the value at this v1alpha1 path is equivalent to leaving it unset. */
-export function isOnlyOff(path: string, value: unknown): boolean {
+export function isEquivalentToUnset(path: string, value: unknown): boolean {
   if (!isRecord(value)) return value === false && SWITCHES.includes(path);
   // Elsewhere an empty map may be a setting: `evictionHard: {}`.
   if (!SWITCHES.some((name) => name.startsWith(`${path}.`))) return false;
   if (path === 'machine.features.kubePrism') return value['enabled'] === false;
-  return Object.entries(value).every(([key, inner]) => isOnlyOff(`${path}.${key}`, inner));
+  return Object.entries(value).every(([key, inner]) => isEquivalentToUnset(`${path}.${key}`, inner));
 }
 
 /** The original with `false` for each switch that it lacks and the rendered config has. */

@@ -37,7 +37,7 @@ export function remainderOf({ rendered, original: written, card, hasBundle }: Co
   return configChanges(rendered, original).filter(
     (change) =>
       !meansSame(change) &&
-      !followsKeys(change) &&
+      !overridesClusterFileKey(change) &&
       (hasBundle || !isBundleField(change.document.split('/')[0] ?? '', change.path)),
   );
 }
@@ -47,7 +47,7 @@ function isWithin(path: string, whole: string): boolean {
 }
 
 /** True if a patch with this change would permanently override `talos`, `kubernetes`, `image`, `install` or `certSANs`. */
-function followsKeys(change: Change): boolean {
+function overridesClusterFileKey(change: Change): boolean {
   const isImage =
     change.path.at(-1) === 'image' && (change.kind === 'delete' || STOCK_IMAGE.test(String(change.value)));
   const isInstall =

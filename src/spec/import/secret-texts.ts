@@ -4,7 +4,7 @@
  */
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import { isRecord } from '../patch-facts.ts';
-import { isReferenceText, secretsByForm } from '../secret-forms.ts';
+import { isReferenceText, findSecretsByPattern } from '../secret-forms.ts';
 import { isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { asText, plainDocuments } from './plain-yaml.ts';
 
@@ -75,7 +75,9 @@ function otherSecrets(value: unknown, path: Path, document: Readonly<Record<stri
 
 /** Secrets within a longer text: `NAME=value`, `password = "…"`, a key, a login in an address, a Secret of Kubernetes. */
 function partsOf(text: string): readonly SecretPart[] {
-  const formed = secretsByForm(text).flatMap(({ text: part, name }) => (isValue(part) ? [{ text: part, name }] : []));
+  const formed = findSecretsByPattern(text).flatMap(({ text: part, name }) =>
+    isValue(part) ? [{ text: part, name }] : [],
+  );
   return [...manifestSecrets(text), ...formed, ...assignedSecrets(text)];
 }
 

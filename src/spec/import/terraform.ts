@@ -149,7 +149,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
 }
 
 /** Steps in Terraform so that its next run leaves the nodes alone. */
-export function leavingTerraform({ owned }: TerraformState): readonly string[] {
+export function terraformHandoverSteps({ owned }: TerraformState): readonly string[] {
   return [
     'Terraform still keeps these nodes: its next `terraform apply` could send them old configs, or reset them. Before that, run',
     ...owned.map((address) => `  terraform state rm ${shellWord(address)}`),

@@ -33,7 +33,8 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   return addonsOf(cluster).flatMap(({ title, key, values = {}, wrappers, problems }) => {
     const scene = { cluster, kubernetes, values };
     const wrapper = wrappers.find((name) => isRecord(values[name]));
-    const found = wrapper === undefined ? [...(problems?.(scene) ?? []), ...otherDomains(scene)] : [nested(wrapper)];
+    const found =
+      wrapper === undefined ? [...(problems?.(scene) ?? []), ...clusterDomainProblems(scene)] : [nested(wrapper)];
     return found.map(({ value, message, ...problem }) =>
       findingAt(
         cluster,
@@ -94,7 +95,7 @@ function nested(wrapper: string): ValuesProblem {
   };
 }
 
-function otherDomains({ values, kubernetes: { domain } }: ValuesContext): readonly ValuesProblem[] {
+function clusterDomainProblems({ values, kubernetes: { domain } }: ValuesContext): readonly ValuesProblem[] {
   return leavesOf(values)
     .filter(
       ([name, value]) =>

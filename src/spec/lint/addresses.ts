@@ -30,7 +30,7 @@ export const addressRules: readonly LintRule[] = [
 ];
 
 /** The canonical addresses that each node address is checked against. */
-interface Taken {
+interface UnavailableAddresses {
   readonly subnet: Cidr | undefined;
   readonly reserved: readonly string[];
   readonly gateway: string | undefined;
@@ -41,9 +41,9 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   const { subnet: written, gateway, vip } = cluster.network;
   const vips = controlPlanes(cluster).flatMap((node) => cluster.configOf(node)?.vips ?? []);
   const subnet = written === undefined ? undefined : parseCidr(written);
-  const taken: Taken = {
+  const taken: UnavailableAddresses = {
     subnet,
-    reserved: subnet === undefined ? [] : reservedOf(subnet),
+    reserved: subnet === undefined ? [] : networkAndBroadcastAddresses(subnet),
     gateway: gateway === undefined ? undefined : canonicalIp(gateway),
     vips: [...vips, ...(vip === undefined ? [] : [vip])].map(canonicalIp),
   };
@@ -67,7 +67,7 @@ function checkLinkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
 function checkAddress(
   cluster: ConfiguredCluster,
   node: NodeSpec,
-  { subnet, reserved, gateway, vips }: Taken,
+  { subnet, reserved, gateway, vips }: UnavailableAddresses,
 ): readonly Finding[] {
   const text = wantedIp(node);
   const ip = text === undefined ? undefined : parseIp(text);
@@ -121,7 +121,7 @@ function isOnlyControlPlane(cluster: LintedCluster, node: NodeSpec): boolean {
 }
 
 /** The network and broadcast addresses. IPv4 only: IPv6 has no broadcast, and its all-zeros address is merely unusual. */
-function reservedOf(subnet: Cidr): readonly string[] {
+function networkAndBroadcastAddresses(subnet: Cidr): readonly string[] {
   if (subnet.ip.kind() !== 'ipv4' || subnet.prefix >= 31) return [];
   const text = `${subnet.ip.toString()}/${subnet.prefix}`;
   return [ipaddr.IPv4.networkAddressFromCIDR(text), ipaddr.IPv4.broadcastAddressFromCIDR(text)].map(String);
@@ -187,7 +187,7 @@ interface Claim {
 function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
   const first = new Map<string, Claim>();
   const found: Finding[] = [];
-  for (const claim of cluster.nodes.flatMap(claimsOf)) {
+  for (const claim of cluster.nodes.flatMap(uniqueIdentifiers)) {
     const key = `${claim.rule}\0${claim.value}`;
     const other = first.get(key);
     if (other === undefined) first.set(key, claim);
@@ -227,7 +227,7 @@ function haveOtherHosts({ proxmox: one }: NodeSpec, { proxmox: other }: NodeSpec
   return differ(one?.host, other?.host) || differ(one?.api?.host, other?.api?.host);
 }
 
-function claimsOf(node: NodeSpec): readonly Claim[] {
+function uniqueIdentifiers(node: NodeSpec): readonly Claim[] {
   const ip = wantedIp(node);
   const { macs, uuid, serial, vmid } = node.identity;
   return [

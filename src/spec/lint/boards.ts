@@ -1,5 +1,5 @@
 /** Single-board computers boot only with the files of their overlay, and only as arm64 on bare metal. */
-import { BOARD_PROFILES, boardMeantBy, findBoard } from '../../catalog/hardware/boards.ts';
+import { BOARD_PROFILES, guessBoard, findBoard } from '../../catalog/hardware/boards.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isBeyondCatalogue } from '../../catalog/versions.ts';
@@ -37,7 +37,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
   const board = findBoard(name);
   const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;
   const meant =
-    boardMeantBy(name) ??
+    guessBoard(name) ??
     nearest(
       name,
       BOARD_PROFILES.map((one) => one.name),

@@ -48,7 +48,7 @@ function checkPlainConfig(cluster: LintedCluster, node: NodeSpec): readonly Find
 
 type BootProblem = Problem & { readonly key: 'primary' | 'backup' | 'persistent' | 'media' };
 
-const STICKS: readonly BootMedium[] = ['usb', 'iso'];
+const REMOVABLE_MEDIA: readonly BootMedium[] = ['usb', 'iso'];
 const NETWORK: readonly BootMedium[] = ['pxe', 'http'];
 
 /**
@@ -57,7 +57,7 @@ const NETWORK: readonly BootMedium[] = ['pxe', 'http'];
  */
 function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem[] {
   const { primary, media } = boot;
-  if (primary === undefined || !STICKS.includes(primary) || !isHaltRemoved(image.kernelArgs)) return [];
+  if (primary === undefined || !REMOVABLE_MEDIA.includes(primary) || !isHaltRemoved(image.kernelArgs)) return [];
   const what = primary === 'usb' ? 'stick' : 'ISO';
   const version = media?.talos ?? talos;
   const skew =
@@ -108,7 +108,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
 function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
   const { media } = boot;
   if (media === undefined) return [];
-  if (!mediaOf(boot).some((medium) => STICKS.includes(medium)))
+  if (!mediaOf(boot).some((medium) => REMOVABLE_MEDIA.includes(medium)))
     return [
       {
         key: 'media',

@@ -9,7 +9,7 @@ import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type Value
 type Found = readonly (ValuesProblem | false)[];
 
 export function ciliumProblems(scene: ValuesContext): readonly ValuesProblem[] {
-  return [apiAddress, onTalos, addresses, dependencies, missingKinds]
+  return [apiAddress, talosCompatibilityProblems, addresses, dependencies, missingKinds]
     .flatMap((check) => check(scene))
     .filter((problem) => problem !== false);
 }
@@ -99,7 +99,7 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   ];
 }
 
-function onTalos({ kubernetes, values }: ValuesContext): Found {
+function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): Found {
   const paths = { 'cni.binPath': '/opt/cni/bin', 'cni.confPath': '/etc/cni/net.d' };
   const routesByBpf = !kubernetes.kubeProxy && isOn(values, 'bpf.masquerade') && isOff(values, 'bpf.hostLegacyRouting');
   return [

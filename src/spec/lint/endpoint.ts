@@ -19,7 +19,7 @@ export const endpointConfigRules: readonly ConfigRule[] = [
   { name: 'the API servers listen on the port of the endpoint', check: checkPort },
   {
     name: 'machines use the endpoint of the file',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkSame(cluster, node)),
+    check: (cluster) => cluster.nodes.flatMap((node) => checkEndpointMatches(cluster, node)),
   },
   {
     name: 'a VIP is on a link with layer 2',
@@ -111,7 +111,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
  * Checks that the rendered endpoint matches the cluster file's. Talos and kubelets use the rendered one, while kubeconfigs, health checks and
  * certificates use the cluster file's.
  */
-function checkSame(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { url } = cluster.endpoint;
   const used = cluster.configOf(node)?.kubernetes.endpoint;
   if (used === undefined || normalizedEndpoint(used) === normalizedEndpoint(url)) return [];

@@ -7,7 +7,7 @@ import { nearest } from '../../catalog/nearest.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, Feature, NodeSpec } from '../model.ts';
-import { featureBefore, featuresOf, installedFeatures } from '../node-features.ts';
+import { featureDependency, featuresOf, installedFeatures } from '../node-features.ts';
 import { declaredVolumes } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
@@ -19,7 +19,7 @@ export const featureRules: readonly LintRule[] = [
   { name: 'each feature fits its nodes', check: checkNodes },
   { name: 'what is said of an installation fits what is installed', check: checkInstalled },
   { name: 'containerd’s configuration has one writer', check: checkContainerd },
-  { name: 'parts of containerd’s configuration are of its version', check: checkParts },
+  { name: 'parts of containerd’s configuration are of its version', check: checkObsoleteCriTables },
 ];
 
 /** Expiry reminders from the cluster's features. */
@@ -67,7 +67,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
   return cluster.features.flatMap((feature) => {
     const after = feature.options['after'];
     if (after === undefined) return [];
-    if (isCircle(cluster.features, feature)) {
+    if (hasDependencyCycle(cluster.features, feature)) {
       const message = `feature \`${feature.name}\` waits for itself, by way of \`${String(after)}\``;
       return [featureFinding(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
@@ -93,9 +93,9 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
   });
 }
 
-function isCircle(features: readonly Feature[], start: Feature): boolean {
+function hasDependencyCycle(features: readonly Feature[], start: Feature): boolean {
   const seen = new Set<Feature>();
-  for (let at = featureBefore(features, start); at !== undefined; at = featureBefore(features, at)) {
+  for (let at = featureDependency(features, start); at !== undefined; at = featureDependency(features, at)) {
     if (at === start) return true;
     if (seen.has(at)) return false;
     seen.add(at);
@@ -165,7 +165,7 @@ function checkContainerd(cluster: LintedCluster): readonly Finding[] {
 }
 
 /** containerd 2 uses config version 3, and silently ignores the tables of the old CRI plugin. */
-function checkParts(cluster: LintedCluster): readonly Finding[] {
+function checkObsoleteCriTables(cluster: LintedCluster): readonly Finding[] {
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
     for (const { place, text } of containerdTexts(cluster, node)) {

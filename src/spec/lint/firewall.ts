@@ -33,7 +33,7 @@ function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonl
   });
 }
 
-interface Need {
+interface RequiredPort {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
   /** The role that must accept the traffic. Default: all nodes. */
@@ -42,7 +42,7 @@ interface Need {
   readonly without: string;
 }
 
-const NEEDS: readonly Need[] = [
+const NEEDS: readonly RequiredPort[] = [
   { protocol: 'tcp', port: 2379, on: 'controlplane', from: 'controlplane', without: 'no control plane can join etcd' },
   { protocol: 'tcp', port: 2380, on: 'controlplane', from: 'controlplane', without: 'etcd loses its members' },
   { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', without: 'workers get no certificate' },
@@ -56,9 +56,9 @@ const NEEDS: readonly Need[] = [
 ];
 
 /** KubeSpan carries all other traffic between nodes, and Talos does not filter inside the tunnel. */
-const KUBESPAN: Need = { protocol: 'udp', port: 51_820, without: 'KubeSpan does not connect them' };
+const KUBESPAN: RequiredPort = { protocol: 'udp', port: 51_820, without: 'KubeSpan does not connect them' };
 
-function needsOf(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly Need[] {
+function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly RequiredPort[] {
   if (kubeSpan) return [KUBESPAN];
   const plane = cluster.nodes.find(({ role }) => role === 'controlplane');
   return [
@@ -70,7 +70,7 @@ function needsOf(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: Effective
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   const { firewall } = config;
-  const closed = needsOf(cluster, config).flatMap((need) => {
+  const closed = requiredPorts(cluster, config).flatMap((need) => {
     if (need.on !== undefined && need.on !== node.role) return [];
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
     const peer = cluster.nodes.find((other) => {
@@ -133,7 +133,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
 }
 
 /** The node's source address for this traffic. Undefined if the node uses DHCP or a different network. */
-function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: Need): string | undefined {
+function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: RequiredPort): string | undefined {
   const [ip, config] = [wantedIp(node), cluster.configOf(node)];
   const subnets = (port === 2379 || port === 2380 ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
   const isUsed =
@@ -141,7 +141,7 @@ function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: Need): s
   return isUsed ? ip : undefined;
 }
 
-function coversPort({ protocol, ports }: FirewallRule, need: Need): boolean {
+function coversPort({ protocol, ports }: FirewallRule, need: RequiredPort): boolean {
   return protocol === need.protocol && ports.some(([low, high]) => need.port >= low && need.port <= high);
 }
 

@@ -67,7 +67,7 @@ const CONFIG_PATHS: readonly Path[] = [
 function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const target = cluster.configOf(node)?.install;
   if (target === undefined || isUnknownExpression(node)) return [];
-  const problem = target.kind === 'none' ? noDisk(node) : doubtfulDisk(cluster, node, choiceOf(target));
+  const problem = target.kind === 'none' ? noDisk(node) : installDiskProblem(cluster, node, choiceOf(target));
   if (problem === undefined) return [];
   const place = target.kind === 'none' ? [] : CONFIG_PATHS;
   return [findingIn(cluster, { ...problem, node: node.name }, { node, config: place, spec: specPaths(node) })];
@@ -100,7 +100,7 @@ function noDisk(node: NodeSpec): Problem | undefined {
 }
 
 /** Flags unreliable disk choices. A label lasts only until the first install, and a kernel name only until a disk is added. */
-function doubtfulDisk(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskChoice): Problem | undefined {
+function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: DiskChoice): Problem | undefined {
   const link = contentLinkIn(choice);
   if (link !== undefined) {
     return {

@@ -20,7 +20,7 @@ export const kubeVipRules: readonly LintRule[] = [
 ];
 
 export const kubeVipConfigRules: readonly ConfigRule[] = [
-  { name: 'Talos and kube-vip never announce the same address', check: checkBoth },
+  { name: 'Talos and kube-vip never announce the same address', check: checkDuplicateVip },
   { name: 'no control plane takes the VIP of kube-vip for its own address', check: checkSubnets },
 ];
 
@@ -69,7 +69,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
 }
 
 /** Detects a Talos VIP, from a patch or `links`, that duplicates kube-vip's address. */
-function checkBoth(cluster: ConfiguredCluster): readonly Finding[] {
+function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
   const vip = canonicalIp(cluster.network.vip ?? '');
   if (!hasKubeVip(cluster)) return [];
   return controlPlanes(cluster).flatMap((node) => {

@@ -10,11 +10,13 @@ import { isRefusedToKubelets } from './registration.ts';
 import type { ConfigRule, ConfiguredCluster } from './rule.ts';
 import { findingIn } from './rule.ts';
 
-export const kubernetesPartRules: readonly ConfigRule[] = [
-  { name: 'Kubernetes starts with its arguments', check: checkParts },
+export const kubernetesComponentRules: readonly ConfigRule[] = [
+  { name: 'Kubernetes starts with its arguments', check: checkComponents },
 ];
 
-const PARTS: Readonly<Record<KubernetesComponent, { readonly name: string; readonly path: readonly string[] }>> = {
+const COMPONENT_INFO: Readonly<
+  Record<KubernetesComponent, { readonly name: string; readonly path: readonly string[] }>
+> = {
   kubelet: { name: 'the kubelet', path: ['machine', 'kubelet'] },
   apiServer: { name: 'the API server', path: ['cluster', 'apiServer'] },
   controllerManager: { name: 'the controller manager', path: ['cluster', 'controllerManager'] },
@@ -22,7 +24,7 @@ const PARTS: Readonly<Record<KubernetesComponent, { readonly name: string; reado
 };
 const COMPONENTS = ['kubelet', 'apiServer', 'controllerManager', 'scheduler'] as const;
 
-function checkParts(cluster: ConfiguredCluster): readonly Finding[] {
+function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const parts = cluster.configOf(node)?.kubernetes.parts;
     if (parts === undefined) return [];
@@ -34,15 +36,15 @@ function checkParts(cluster: ConfiguredCluster): readonly Finding[] {
           {
             severity: isCertain ? 'error' : 'warning',
             rule: 'argument-refused',
-            message: `${PARTS[component].name} of \`${node.name}\` ${isCertain ? 'does' : 'will most likely'} not start with ${message}`,
+            message: `${COMPONENT_INFO[component].name} of \`${node.name}\` ${isCertain ? 'does' : 'will most likely'} not start with ${message}`,
             hint: 'Correct or remove the setting in the patch.',
             node: node.name,
           },
           {
             node,
             config: [
-              [...PARTS[component].path, 'extraArgs', argument],
-              [...PARTS[component].path, 'extraConfig', argument],
+              [...COMPONENT_INFO[component].path, 'extraArgs', argument],
+              [...COMPONENT_INFO[component].path, 'extraConfig', argument],
               ['extraArgs', argument],
               ['config', argument],
             ],
@@ -54,7 +56,7 @@ function checkParts(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-interface PartProblem {
+interface ComponentProblem {
   readonly argument: string;
   readonly message: string;
   /** Default true. */
@@ -65,7 +67,7 @@ function problemsOf(
   { kubernetes, talos }: NodeSpec,
   component: KubernetesComponent,
   { args, config }: EffectiveComponent,
-): readonly PartProblem[] {
+): readonly ComponentProblem[] {
   const wrong = Object.keys(args).flatMap((argument) => {
     const problem = argumentProblem(component, argument, kubernetes);
     if (problem === undefined) return [];
@@ -85,7 +87,7 @@ function problemsOf(
   return [...wrong, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
 }
 
-function apiProblems(values: readonly string[], kubernetes: string): readonly PartProblem[] {
+function apiProblems(values: readonly string[], kubernetes: string): readonly ComponentProblem[] {
   return values.flatMap(runtimeConfigVersions).flatMap((name) => {
     const minor = apiRemovedIn(name, kubernetes);
     const message = `${name} in \`runtime-config\`: Kubernetes ${minor} and later do not know it`;
@@ -93,7 +95,7 @@ function apiProblems(values: readonly string[], kubernetes: string): readonly Pa
   });
 }
 
-function settingProblems(config: EffectiveComponent['config'], talos: string): readonly PartProblem[] {
+function settingProblems(config: EffectiveComponent['config'], talos: string): readonly ComponentProblem[] {
   return Object.entries(config).flatMap(([key, value]) => {
     const why = kubeletConfigProblem(key, value, talos);
     return why === undefined ? [] : [{ argument: key, message: `\`${key}\` in its configuration: ${why}` }];
@@ -101,7 +103,7 @@ function settingProblems(config: EffectiveComponent['config'], talos: string): r
 }
 
 /** Mirrors the kubelet's `ValidateKubeletFlags`. A leading `!` does not remove a label; it becomes part of the name. */
-function labelProblems(lists: readonly string[] = []): readonly PartProblem[] {
+function labelProblems(lists: readonly string[] = []): readonly ComponentProblem[] {
   const labels = lists.flatMap((list) => list.split(',')).map((label) => label.split('=')[0]?.trim() ?? '');
   return labels.filter(isRefusedToKubelets).map((label) => {
     const way = label.startsWith('!')

@@ -24,7 +24,10 @@ export const networkRules: readonly ConfigRule[] = [
   { name: 'VIPs are on control planes', check: (cluster) => onEachNode(cluster, checkWorkerVips) },
   { name: 'links are not chosen by kernel names', check: (cluster) => onEachNode(cluster, checkNames) },
   { name: 'a LAN inside 100.64.0.0/10 is declared to etcd, kubelet and Tailscale', check: checkCgnat },
-  { name: 'etcd and kubelet need no extension service', check: (cluster) => onEachNode(cluster, checkDependence) },
+  {
+    name: 'etcd and kubelet need no extension service',
+    check: (cluster) => onEachNode(cluster, checkTailnetDependency),
+  },
   {
     name: 'MagicDNS is not the first resolver of a control plane',
     check: (cluster) => onEachNode(cluster, checkMagicDns),
@@ -229,7 +232,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       : [
           `set cluster.etcd.advertisedSubnets and machine.kubelet.nodeIP.validSubnets to ${subnet} by patch in the first apply`,
         ]),
-    ...(usesTailscale && !hasFlag(cluster)
+    ...(usesTailscale && !hasNetfilterModeFlag(cluster)
       ? ['give Tailscale the flag: `features: {tailscale: {extraArgs: [--netfilter-mode=nodivert]}}`']
       : []),
   ];
@@ -238,7 +241,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
 }
 
-function hasFlag(cluster: LintedCluster): boolean {
+function hasNetfilterModeFlag(cluster: LintedCluster): boolean {
   return cluster.features.some(
     ({ name, options }) =>
       name === 'tailscale' && textsOption(options, 'extraArgs').join(' ').includes('--netfilter-mode'),
@@ -253,7 +256,7 @@ function capital(text: string): string {
  * Warns if etcd or the kubelet uses a tailnet address. The tailnet starts after etcd and needs the internet; a deleted auth key has cost a
  * cluster its quorum for an hour.
  */
-function checkDependence(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { subnet } = cluster.network;
   const isLan = (cidr: string): boolean => subnet !== undefined && isInside(cidr.split('/')[0] ?? '', subnet);
   const found: Finding[] = [];

@@ -4,7 +4,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Cluster, NodeSpec } from '../model.ts';
-import { featureBefore } from '../node-features.ts';
+import { featureDependency } from '../node-features.ts';
 import type { Path } from '../tree.ts';
 import { findingAt, type LintRule } from './rule.ts';
 
@@ -17,7 +17,7 @@ export const noEffectRule: LintRule = {
     ...noEffectFindings(
       cluster,
       [],
-      [...withoutRepository(cluster), ...afterVolumes(cluster), ...besideChartAddress(cluster)],
+      [...withoutRepository(cluster), ...unusedVolumeDependencies(cluster), ...unusedChartRepositories(cluster)],
     ),
   ],
 };
@@ -75,7 +75,7 @@ function withoutRepository(cluster: Cluster): readonly IneffectiveKeys[] {
     }));
 }
 
-function besideChartAddress(cluster: Cluster): readonly IneffectiveKeys[] {
+function unusedChartRepositories(cluster: Cluster): readonly IneffectiveKeys[] {
   const { cni } = cluster.network;
   const mirrors = [
     { key: ['network', 'cni', 'cilium'], mirror: cni.kind === 'none' ? cni.install?.mirror : undefined },
@@ -86,11 +86,11 @@ function besideChartAddress(cluster: Cluster): readonly IneffectiveKeys[] {
     .map(({ key }) => ({ paths: [[...key, 'repository']], why: '`chart` is a path or a URL' }));
 }
 
-function afterVolumes({ features, nodes }: Cluster): readonly IneffectiveKeys[] {
+function unusedVolumeDependencies({ features, nodes }: Cluster): readonly IneffectiveKeys[] {
   return features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
     const isVolume = nodes.some(({ volumes }) => volumes.some(({ name }) => name === feature.options['after']));
-    if (!isVolume || featureBefore(features, feature) !== undefined) return [];
+    if (!isVolume || featureDependency(features, feature) !== undefined) return [];
     if (lookup.kind === 'unknown' || lookup.definition.gate !== undefined) return [];
     const owners = [[], ...Object.keys(feature.ofNodes ?? {}).map((node) => ['nodes', node])];
     const paths = owners.map((owner) => [...owner, 'features', feature.name, 'after']);

@@ -24,7 +24,7 @@ export function checkOverridden(
   ];
 }
 
-export const WITHOUT_PRIMARY = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Move this setting into the node's network patch, or remove both patches.`;
+export const PRIMARY_LINK_DELETED_HINT = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Move this setting into the node's network patch, or remove both patches.`;
 
 /** Reports VIP and DHCP documents that refer to the primary link's alias after a patch has deleted that alias. */
 function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
@@ -35,7 +35,7 @@ function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly Eff
   ];
   if (link === undefined || keys.length === 0) return [];
   const message = `${keys.join(' and ')} has no effect on \`${node.name}\`: its link does not exist`;
-  return [{ ...overriddenAt(cluster, node, link), message, hint: WITHOUT_PRIMARY }];
+  return [{ ...overriddenAt(cluster, node, link), message, hint: PRIMARY_LINK_DELETED_HINT }];
 }
 
 function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {

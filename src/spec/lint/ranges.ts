@@ -22,7 +22,7 @@ export const rangeRules: readonly ConfigRule[] = [
   { name: 'networks have no host bits', check: checkHostBits },
   { name: 'pods and services have the same number of ranges, one for each family', check: checkFamilies },
   { name: 'the API server takes the range of the services', check: checkServiceSize },
-  { name: 'the pod range has room for every node', check: checkRoom },
+  { name: 'the pod range has room for every node', check: checkPodRangeCapacity },
 ];
 
 /** The ranges of pods and services, as the first control plane has them. */
@@ -56,7 +56,7 @@ interface Range {
   readonly cidr: string;
 }
 
-function insideRanges({ pods, services }: ClusterRanges): readonly Range[] {
+function podAndServiceRanges({ pods, services }: ClusterRanges): readonly Range[] {
   return [
     ...pods.map((cidr) => ({ key: 'pods', cidr }) as const),
     ...services.map((cidr) => ({ key: 'services', cidr }) as const),
@@ -69,7 +69,7 @@ const RANGE_NAMES = { pods: 'pod range', services: 'service range' };
 function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
-  const taken = insideRanges(ranges);
+  const taken = podAndServiceRanges(ranges);
   // `checkOverlaps` reports a whole subnet inside a range.
   if (taken.some(({ cidr }) => isWithin(cluster.network.subnet ?? '', cidr))) return [];
   return cluster.nodes.flatMap((node) => {
@@ -94,7 +94,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
 function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
-  const inside = insideRanges(ranges);
+  const inside = podAndServiceRanges(ranges);
   const outside = nodeRanges(cluster, ranges.plane);
   return inside.flatMap((range, index) => {
     const origin = rangeOrigin(ranges.plane, range.key);
@@ -254,7 +254,7 @@ const NODE_MASKS = { ipv4: 24, ipv6: 64 };
 const MAX_NODE_MASK_BITS = 16;
 
 /** The controller manager gives each node a /24 (IPv6: /64) of the pod range; a node that gets none stays NotReady. */
-function checkRoom(cluster: ConfiguredCluster): readonly Finding[] {
+function checkPodRangeCapacity(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   const kubernetes = ranges === undefined ? undefined : cluster.configOf(ranges.plane)?.kubernetes;
   if (ranges === undefined || kubernetes === undefined) return [];
@@ -291,7 +291,7 @@ function checkHostBits(cluster: ConfiguredCluster): readonly Finding[] {
   const inRanges =
     ranges === undefined
       ? []
-      : insideRanges(ranges).flatMap(({ key, cidr }) =>
+      : podAndServiceRanges(ranges).flatMap(({ key, cidr }) =>
           hostBitsOf(cidr).map((message) => findingIn(cluster, ofRange(message), rangeOrigin(ranges.plane, key))),
         );
   return [

@@ -29,7 +29,7 @@ import { ipv6Rule } from './ipv6.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
 import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
-import { kubernetesPartRules } from './kubernetes-parts.ts';
+import { kubernetesComponentRules } from './kubernetes-parts.ts';
 import { kubeSpanRule } from './kubespan.ts';
 import { machineFileRules } from './machine-files.ts';
 import { metaRule } from './meta.ts';
@@ -108,7 +108,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   cniRule,
   addonValuesRule,
   gitOpsClusterRule,
-  ...kubernetesPartRules,
+  ...kubernetesComponentRules,
   kubernetesImageRule,
   inlineManifestRule,
   ...registryRules,
@@ -133,12 +133,12 @@ export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, Effec
   const configured: ConfiguredCluster = { ...prepared(cluster), configOf: ({ name }) => configs.get(name) };
   const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
     .filter((one) => !isAboutSample(one))
-    .map((one) => allowingForUnknown(one, configs));
+    .map((one) => downgradeIfUnknownDocuments(one, configs));
   return deduplicateAcrossNodes(markAccepted(cluster, findings));
 }
 
 /** Rules that object to something missing, which a document of an unknown kind may supply. */
-const ABOUT_ABSENCE: ReadonlySet<string> = new Set([
+const MISSING_SETTING_RULES: ReadonlySet<string> = new Set([
   'address-outside-subnet',
   'gateway-out-of-reach',
   'gateway-outside-subnet',
@@ -150,8 +150,8 @@ const ABOUT_ABSENCE: ReadonlySet<string> = new Set([
   'services-of-other-family',
 ]);
 
-function allowingForUnknown(finding: Finding, configs: ReadonlyMap<string, EffectiveConfig>): Finding {
-  if (finding.severity !== 'error' || !ABOUT_ABSENCE.has(finding.rule)) return finding;
+function downgradeIfUnknownDocuments(finding: Finding, configs: ReadonlyMap<string, EffectiveConfig>): Finding {
+  if (finding.severity !== 'error' || !MISSING_SETTING_RULES.has(finding.rule)) return finding;
   const isUnsure = [...configs].some(([name, config]) => name === (finding.node ?? name) && config.hasUnknownKind());
   return isUnsure ? { ...finding, severity: 'warning' } : finding;
 }

@@ -6,7 +6,7 @@ import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Feature, NodeSpec } from '../model.ts';
 import { createPatchReader, isRecord, type PatchDocument } from '../patch-facts.ts';
-import { isReferenceText, secretsByForm } from '../secret-forms.ts';
+import { isReferenceText, findSecretsByPattern } from '../secret-forms.ts';
 import { isSecretKey, isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { parseSecretReference, SECRET_HINT } from '../secret-reference.ts';
 import type { Path } from '../tree.ts';
@@ -88,15 +88,15 @@ function checkAddresses(cluster: LintedCluster): readonly Finding[] {
 }
 
 function embeddedSecretFindings(cluster: LintedCluster, text: string, path: Path): readonly Finding[] {
-  const [secret] = secretsByForm(text);
+  const [secret] = findSecretsByPattern(text);
   if (secret === undefined) return [];
   const message = `${secret.what} is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
-  const hint = FORMED_HINTS[String(path[0])] ?? 'Remove the secret, or keep this file private.';
+  const hint = EMBEDDED_SECRET_HINTS[String(path[0])] ?? 'Remove the secret, or keep this file private.';
   const problem = { severity: 'warning', rule: 'secret-as-text', message, hint } as const;
   return [findingAt(cluster, path[0] === 'nodes' ? { ...problem, node: String(path[1]) } : problem, path)];
 }
 
-const FORMED_HINTS: Readonly<Record<string, string>> = {
+const EMBEDDED_SECRET_HINTS: Readonly<Record<string, string>> = {
   gitops: 'Write the secret under `credentials`, as a reference.',
   gates: 'Use a `command` gate, which can read the secret from the environment.',
 };
@@ -204,6 +204,6 @@ function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   if (isNamedSo) return [{ what: `\`${key}\``, path, text }];
   const [, name = '', assigned = ''] = (path.includes('environment') && /^(\w+)=(.+)$/s.exec(text)) || [];
   if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path, text: assigned }];
-  const [secret] = secretsByForm(text);
+  const [secret] = findSecretsByPattern(text);
   return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path, text }];
 }

@@ -27,7 +27,7 @@ export function lacksNvme(cluster: LintedCluster, { name, proxmox }: NodeSpec): 
 }
 
 /** Returns a message if one host has at least half of the control planes although the file lists enough hosts to avoid that. */
-export function crowdedHost(
+export function describeQuorumRiskHost(
   cluster: Pick<Cluster, 'nodes'>,
   hostOf: (node: NodeSpec) => string | undefined,
 ): string | undefined {
@@ -44,7 +44,7 @@ export function crowdedHost(
 }
 
 function checkSpread(cluster: LintedCluster): readonly Finding[] {
-  const message = crowdedHost(cluster, ({ proxmox }) => proxmox?.host);
+  const message = describeQuorumRiskHost(cluster, ({ proxmox }) => proxmox?.host);
   if (message === undefined) return [];
   const hint = 'Give each control plane its own `proxmox.node`, or give all of them a list of hosts.';
   const name = controlPlanes(cluster).find(({ proxmox }) => proxmox !== undefined)?.name ?? '';

@@ -1,7 +1,7 @@
 /** The network cards of a VM that Ichor creates: their MAC addresses, and the links that the node expects on them. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../model.ts';
-import { wantedLinks, type WantedLink } from '../network/wanted-links.ts';
+import { desiredLinks, type DesiredLink } from '../network/wanted-links.ts';
 import type { CardSettings, VirtualMachine } from '../virtual-machine.ts';
 import type { LintedCluster, Problem } from './rule.ts';
 
@@ -43,7 +43,7 @@ function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): reado
 
 /** A VirtIO card cannot exceed the MTU that its host sets. */
 function checkMtus(node: NodeSpec): readonly Problem[] {
-  return wantedLinks(node, undefined).flatMap((link): readonly Problem[] => {
+  return desiredLinks(node, undefined).flatMap((link): readonly Problem[] => {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
     if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
     const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card takes at most ${limit}`;
@@ -52,7 +52,7 @@ function checkMtus(node: NodeSpec): readonly Problem[] {
 }
 
 /** Linux calls the cards eth0, eth1 …, or ens18, ens19 … by their PCI slots. */
-function cardOf({ choice }: WantedLink, cards: readonly Card[]): Card | undefined {
+function cardOf({ choice }: DesiredLink, cards: readonly Card[]): Card | undefined {
   if (choice.kind === 'mac') return cards.find(({ mac }) => mac === choice.mac);
   if (choice.kind !== 'name') return undefined;
   return cards.find((_, index) => [`eth${index}`, `ens${18 + index}`].includes(choice.name));

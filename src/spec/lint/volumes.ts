@@ -52,10 +52,10 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (config === undefined || config.volumes.length === 0) return [];
   return config.volumes.flatMap((volume) => {
     const problem =
-      onNvme(cluster, node, volume) ??
+      nvmeOnVmProblem(cluster, node, volume) ??
       kernelNameProblem(node, volume) ??
       neverMatchesProblem(node, volume) ??
-      withoutRoom(node, volume, config);
+      ephemeralFillsDiskProblem(node, volume, config);
     return problem === undefined ? [] : [volumeFinding(cluster, node, volume, problem)];
   });
 }
@@ -86,7 +86,11 @@ function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Pr
   };
 }
 
-function onNvme(cluster: ConfiguredCluster, node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
+function nvmeOnVmProblem(
+  cluster: ConfiguredCluster,
+  node: NodeSpec,
+  { name, match }: EffectiveVolume,
+): Problem | undefined {
   if (match === undefined || !lacksNvme(cluster, node) || !isNvmeOnly({ expression: match })) return undefined;
   return {
     ...byRule('volume-disk-on-vm'),
@@ -109,12 +113,16 @@ function neverMatchesProblem(node: NodeSpec, { name, match }: EffectiveVolume): 
  * Reports a volume on the system disk if EPHEMERAL has no size limit. Talos creates EPHEMERAL first and lets it fill the disk
  * (block/internal/volumes `CompareVolumeConfigs`).
  */
-function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveConfig): Problem | undefined {
+function ephemeralFillsDiskProblem(
+  node: NodeSpec,
+  volume: EffectiveVolume,
+  config: EffectiveConfig,
+): Problem | undefined {
   const ephemeral = config.volumes.find(({ kind, name }) => kind === 'VolumeConfig' && name === 'EPHEMERAL');
-  const isElsewhere = ephemeral?.match !== undefined && !takesSystemDisk(ephemeral.match, config);
+  const isElsewhere = ephemeral?.match !== undefined && !matchesSystemDisk(ephemeral.match, config);
   if (volume.kind === 'VolumeConfig' || volume.type !== 'partition') return undefined;
-  if (ephemeral?.maxSize !== undefined || isElsewhere || hasBudget(node)) return undefined;
-  if (!takesSystemDisk(volume.match, config)) return undefined;
+  if (ephemeral?.maxSize !== undefined || isElsewhere || hasSingleDiskOfKnownSize(node)) return undefined;
+  if (!matchesSystemDisk(volume.match, config)) return undefined;
   return {
     ...byRule('ephemeral-takes-all'),
     message: `volume \`${volume.name}\` of \`${node.name}\` is on the disk of Talos, and EPHEMERAL has no \`maxSize\`: it takes the whole disk before any volume is made`,
@@ -123,12 +131,12 @@ function withoutRoom(node: NodeSpec, volume: EffectiveVolume, config: EffectiveC
 }
 
 /** For a VM with one disk of known size, another check adds up the volume sizes. */
-function hasBudget({ proxmox }: NodeSpec): boolean {
+function hasSingleDiskOfKnownSize({ proxmox }: NodeSpec): boolean {
   return proxmox?.diskBytes !== undefined && proxmox.hasMoreDisks !== true;
 }
 
 /** True if the selector uses `system_disk`, or the install disk's serial number, WWID or path. */
-function takesSystemDisk(match = '', { install }: EffectiveConfig): boolean {
+function matchesSystemDisk(match = '', { install }: EffectiveConfig): boolean {
   if (/\|\||\?/.test(match)) return false;
   if (/(?<!!\s*)\bsystem_disk\b(?!\s*==\s*false)/.test(match)) return true;
   return diskIdentifiers(match).some((mark) => installDiskIdentifiers(install).includes(mark));

@@ -17,14 +17,14 @@ export type LinkChoice =
 
 export type LinkType = 'physical' | 'bond' | 'bridge' | 'dummy' | 'wireguard';
 
-export interface WantedRoute {
+export interface DesiredRoute {
   /** Absent for the default route. */
   readonly destination?: string;
   readonly gateway?: string;
   readonly rest: LinkFields;
 }
 
-export interface WantedVip {
+export interface DesiredVip {
   readonly ip: string;
   /** Additional settings of a cloud VIP, in v1alpha1 format. */
   readonly rest: LinkFields;
@@ -34,12 +34,12 @@ export interface WantedVip {
 export interface Addressing {
   /** Addresses in CIDR notation. */
   readonly addresses: readonly string[];
-  readonly routes: readonly WantedRoute[];
+  readonly routes: readonly DesiredRoute[];
   /** Undefined if the file does not set it. */
   readonly dhcp?: boolean;
   readonly dhcpOptions: LinkFields;
   readonly mtu?: number;
-  readonly vips: readonly WantedVip[];
+  readonly vips: readonly DesiredVip[];
   /** Other keys, passed through unchanged. */
   readonly rest: LinkFields;
 }
@@ -92,12 +92,12 @@ export function linkForm(link: Link): LinkForm {
 
 /** Like Talos (machinery `VLANLinkName`), shortens a long parent name to four letters plus part of its hash. */
 export function vlanLinkName(parent: string, id: unknown): string {
-  if (parent.length <= LONGEST_NAME - 5) return `${parent}.${String(id)}`;
+  if (parent.length <= MAX_LINK_NAME_LENGTH - 5) return `${parent}.${String(id)}`;
   const hash = createHash('sha256').update(parent).digest('hex').slice(0, 6);
   return `${parent.slice(0, 4)}${hash}.${String(id)}`;
 }
 
-export const LONGEST_NAME = 15;
+export const MAX_LINK_NAME_LENGTH = 15;
 
 function isDefaultDestination(destination: string | undefined): boolean {
   return destination === undefined || destination === '' || destination === '0.0.0.0/0' || destination === '::/0';
@@ -177,7 +177,7 @@ function withLength(address: string): string {
   return ip === undefined ? address : `${address}/${ip.kind() === 'ipv6' ? 128 : 32}`;
 }
 
-function routeForm(words: LinkFields): WantedRoute {
+function routeForm(words: LinkFields): DesiredRoute {
   const { network, destination = network, gateway, ...rest } = words;
   const target = typeof destination === 'string' && !isDefaultDestination(destination) ? destination : undefined;
   return {
@@ -187,7 +187,7 @@ function routeForm(words: LinkFields): WantedRoute {
   };
 }
 
-function vipsOf(vip: unknown): readonly WantedVip[] {
+function vipsOf(vip: unknown): readonly DesiredVip[] {
   if (typeof vip === 'string') return [{ ip: vip, rest: {} }];
   if (!isRecord(vip)) return [];
   const { ip, ...rest } = vip;

@@ -5,21 +5,21 @@
 import { parseIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { exactMac, linkForm, vlanLinkName } from './link-forms.ts';
-import type { Addressing, LinkChoice, LinkForm, VlanForm, WantedVip } from './link-forms.ts';
+import type { Addressing, LinkChoice, LinkForm, VlanForm, DesiredVip } from './link-forms.ts';
 
-export interface WantedVlan extends VlanForm {
+export interface DesiredVlan extends VlanForm {
   readonly name: string;
   readonly dhcp: boolean;
   readonly isPrimary: boolean;
 }
 
-export interface WantedLink extends Omit<LinkForm, 'vlans' | 'ports'> {
+export interface DesiredLink extends Omit<LinkForm, 'vlans' | 'ports'> {
   /** The link's name in the documents: its own, or an alias if it is chosen by MAC or selector. */
   readonly name: string;
   readonly dhcp: boolean;
   readonly isPrimary: boolean;
-  readonly vlans: readonly WantedVlan[];
-  readonly ports: readonly WantedPort[];
+  readonly vlans: readonly DesiredVlan[];
+  readonly ports: readonly DesiredPort[];
   /** The bond or bridge that this link is a port of. */
   readonly masterName?: string;
   readonly isBridgePort: boolean;
@@ -29,7 +29,7 @@ export interface WantedLink extends Omit<LinkForm, 'vlans' | 'ports'> {
   readonly isAnyPhysical: boolean;
 }
 
-export interface WantedPort {
+export interface DesiredPort {
   /** The port's name in the documents. */
   readonly name: string;
   readonly choice: LinkChoice;
@@ -41,10 +41,10 @@ export interface WantedPort {
 export const PRIMARY_ALIAS = 'primary';
 
 /** A cache, because both lint and render ask for each node's links. */
-const known = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly WantedLink[] }>();
+const known = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly DesiredLink[] }>();
 
 /** `vip` is the cluster's VIP, passed only for control planes. */
-export function wantedLinks(node: NodeSpec, vip: string | undefined): readonly WantedLink[] {
+export function desiredLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLink[] {
   const before = known.get(node);
   if (before !== undefined && before.vip === vip) return before.links;
   const links = findLinks(node, vip);
@@ -52,7 +52,7 @@ export function wantedLinks(node: NodeSpec, vip: string | undefined): readonly W
   return links;
 }
 
-function findLinks(node: NodeSpec, vip: string | undefined): readonly WantedLink[] {
+function findLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLink[] {
   const written = node.links.map(linkForm);
   const place = locatePrimaryLink(node, written);
   const listed = written.map((form, index): LinkForm =>
@@ -90,7 +90,7 @@ function findLinks(node: NodeSpec, vip: string | undefined): readonly WantedLink
 }
 
 /** Whether the links ask for no more than Talos does by itself: DHCP on every link that is plugged in. */
-export function isTalosDefault(links: readonly WantedLink[]): boolean {
+export function isTalosDefault(links: readonly DesiredLink[]): boolean {
   const [only, ...others] = links;
   return only?.isAnyPhysical === true && others.length === 0 && only.dhcp && only.vips.length === 0;
 }
@@ -196,7 +196,7 @@ function bare(choice: LinkChoice): LinkForm {
 }
 
 function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined): Addressing {
-  const shared: readonly WantedVip[] =
+  const shared: readonly DesiredVip[] =
     vip === undefined ? holder.vips : [{ ip: vip, rest: {} }, ...holder.vips.filter(({ ip }) => ip !== vip)];
   const { address, gateway } = node;
   if (address.kind !== 'static') return { ...holder, vips: shared, dhcp: holder.dhcp ?? true };
@@ -205,7 +205,8 @@ function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined
   const addresses = isThere
     ? holder.addresses.map((text) => (ipOf(text) === address.ip && isHostRoute(text) ? cidr : text))
     : [cidr, ...holder.addresses];
-  const needsGateway = gateway !== undefined && isReached(gateway, addresses) && !hasDefault(gateway, holder);
+  const needsGateway =
+    gateway !== undefined && hasAddressInGatewayFamily(gateway, addresses) && !hasDefault(gateway, holder);
   const routes = needsGateway ? [{ gateway, rest: {} }, ...holder.routes] : holder.routes;
   return { ...holder, vips: shared, addresses, routes, dhcp: holder.dhcp ?? false };
 }
@@ -220,7 +221,7 @@ function isHostRoute(cidr: string): boolean {
 }
 
 /** A gateway is usable only if the link has an address of the same IP family. */
-function isReached(gateway: string, addresses: readonly string[]): boolean {
+function hasAddressInGatewayFamily(gateway: string, addresses: readonly string[]): boolean {
   return addresses.some((text) => parseIp(ipOf(text))?.kind() === parseIp(gateway)?.kind());
 }
 
@@ -257,16 +258,16 @@ function freeName(wanted: string, taken: Set<string>): string {
   return name;
 }
 
-function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly (readonly WantedPort[])[] {
+function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly (readonly DesiredPort[])[] {
   const taken = new Set([...names, ...forms.flatMap(({ ownName }) => (ownName === undefined ? [] : [ownName]))]);
   for (const { ports } of forms) for (const port of ports) if (port.kind === 'name') taken.add(port.name);
   return forms.map((form, group) => {
-    const said = forms.flatMap((one, link): readonly WantedPort[] =>
+    const said = forms.flatMap((one, link): readonly DesiredPort[] =>
       one.master !== undefined && one.master === form.ownName && !form.ports.some((port) => isSame(port, one))
         ? [{ name: names[link] ?? '', choice: one.choice, link }]
         : [],
     );
-    const listed = form.ports.map((choice, position): WantedPort => {
+    const listed = form.ports.map((choice, position): DesiredPort => {
       const link = forms.findIndex((one) => isSame(choice, one));
       if (link >= 0) return { name: names[link] ?? '', choice: forms[link]?.choice ?? choice, link };
       if (choice.kind === 'name') return { name: vlanNamed(choice.name, forms, names), choice };
@@ -294,7 +295,7 @@ function masterOf(
   }: {
     readonly index: number;
     readonly names: readonly string[];
-    readonly ports: readonly (readonly WantedPort[])[];
+    readonly ports: readonly (readonly DesiredPort[])[];
   },
 ): string | undefined {
   const group = ports.findIndex((list) => list.some(({ link }) => link === index));

@@ -5,7 +5,7 @@ import { nearest } from '../../catalog/nearest.ts';
 import { NEWEST } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import { secretsByForm } from '../secret-forms.ts';
+import { findSecretsByPattern } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
 import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.ts';
 import { equivalentKey } from './other-words.ts';
@@ -130,7 +130,8 @@ function wrongValue(context: Context, path: Path, issue: Issue): PlacedFinding {
   const value = treeAt(context.tree, path);
   const { hint, word } = valueHint(context, path, issue);
   const where = value?.origin.where;
-  const isHidden = mayBeSecret(path) || (value?.kind === 'scalar' && secretsByForm(String(value.value)).length > 0);
+  const isHidden =
+    mayBeSecret(path) || (value?.kind === 'scalar' && findSecretsByPattern(String(value.value)).length > 0);
   const message = `\`${dotted(path)}\`: ${explained(issue)}${value === undefined || isHidden ? '' : foundText(value)}`;
   return {
     path,

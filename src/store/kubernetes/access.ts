@@ -51,7 +51,7 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
   ): never => {
     throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
   };
-  const config = parsed(read(path)) ?? refuse('it is not valid YAML');
+  const config = tryParseYaml(read(path)) ?? refuse('it is not valid YAML');
   const entry = (kind: string, name = ''): Fields => {
     const found = listField(config, `${kind}s`)
       .map(fieldsOf)
@@ -90,7 +90,7 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
 }
 
 /** Discards the parser's error, which could quote private keys. */
-function parsed(text: string): Fields | undefined {
+function tryParseYaml(text: string): Fields | undefined {
   try {
     return fieldsOf(parse(text, { logLevel: 'error' }));
   } catch {

@@ -36,7 +36,7 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
   const plain = createExchange(clock, server, transport);
   const exchange: Exchange = (request, expected, options) =>
     plain(request, expected, options).catch((reason: unknown) => {
-      throw explained(reason, request.method, namespace);
+      throw withStoreHint(reason, request.method, namespace);
     });
   return {
     clock,
@@ -66,7 +66,7 @@ const UNREACHABLE_HINT =
   'Try again when the API server of the store answers. To repair the cluster that hosts the store, set ICHOR_STORE=files: no replica starts a run while the store is unreachable.';
 
 /** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
-function explained(reason: unknown, method: string, namespace: string): unknown {
+function withStoreHint(reason: unknown, method: string, namespace: string): unknown {
   if (!(reason instanceof IchorError)) return reason;
   const isNamespaceMissing = reason.code === 'not-found' && method === 'POST';
   const hints: Readonly<Record<string, string>> = {

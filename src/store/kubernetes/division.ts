@@ -8,23 +8,23 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import type { Lease, NamespacedName } from '../../kubernetes/port.ts';
 import type { Division, DivisionOptions } from '../port.ts';
-import { processOf, type KubernetesLocks, type LeaseParts } from './locks.ts';
+import { processOf, type KubernetesLocks, type LeaseContext } from './locks.ts';
 
 type Leases = ReadonlyMap<string, Lease>;
 
 const LONGEST_PAUSE_MS = 5_000;
 
-export class LeaseDivision implements Division {
-  readonly #parts: LeaseParts;
+export class LeaseSharding implements Division {
+  readonly #parts: LeaseContext;
   readonly #locks: KubernetesLocks;
   readonly #needs: DivisionOptions;
   readonly #own = new Map<string, AbortController>();
   readonly #closed = new AbortController();
   #clusters: readonly string[] = [];
-  #isAway = false;
+  #isStoreDown = false;
   #running: Promise<void> | undefined;
 
-  constructor(parts: LeaseParts, locks: KubernetesLocks, needs: DivisionOptions) {
+  constructor(parts: LeaseContext, locks: KubernetesLocks, needs: DivisionOptions) {
     this.#parts = parts;
     this.#locks = locks;
     this.#needs = needs;
@@ -88,8 +88,8 @@ export class LeaseDivision implements Division {
       .flatMap(([, { holder }]) => (holder.endsWith(` ${group}`) ? holder.split(' ', 1) : []));
     await this.#balance(leases, clusters, shareOf(id, peers, clusters.length));
     await this.#sweep(leases, clusters);
-    if (this.#isAway) this.#needs.onProblem(undefined);
-    this.#isAway = false;
+    if (this.#isStoreDown) this.#needs.onProblem(undefined);
+    this.#isStoreDown = false;
   }
 
   async #balance(leases: Leases, clusters: readonly string[], share: number): Promise<void> {
@@ -174,8 +174,8 @@ export class LeaseDivision implements Division {
 
   #failed(reason: unknown): void {
     this.#parts.sightings.forget();
-    if (!this.#isAway) this.#needs.onProblem(messageOf(reason));
-    this.#isAway = true;
+    if (!this.#isStoreDown) this.#needs.onProblem(messageOf(reason));
+    this.#isStoreDown = true;
   }
 
   #placeOf(name: string): NamespacedName {

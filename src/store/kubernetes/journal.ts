@@ -9,7 +9,7 @@ import { refuseNewerFormat } from '../../base/format-version.ts';
 import type { Journal, JournalRecord, RunSummary } from '../journal.ts';
 import { recordText, recordValue } from '../records.ts';
 import type { StoreApi } from './api.ts';
-import type { Texts } from './texts.ts';
+import type { SecretTextStore } from './texts.ts';
 
 /**
  * A chunk is full at this many characters. Each write sends the whole chunk, which can reach twice this length, at up to three bytes per
@@ -32,7 +32,7 @@ interface Backlog {
   cut: number;
 }
 
-export function createKubernetesJournal(api: StoreApi, texts: Texts): Journal {
+export function createKubernetesJournal(api: StoreApi, texts: SecretTextStore): Journal {
   const clusters = new Map<string, ClusterJournal>();
   const of = (cluster: string): ClusterJournal => {
     const journal = clusters.get(cluster) ?? new ClusterJournal(api, texts, cluster);
@@ -48,7 +48,7 @@ export function createKubernetesJournal(api: StoreApi, texts: Texts): Journal {
 
 class ClusterJournal {
   readonly #api: StoreApi;
-  readonly #texts: Texts;
+  readonly #texts: SecretTextStore;
   readonly #cluster: string;
   readonly #backlogs = new Map<string, Backlog>();
   /** The first chunk that may have room, for each run that this process has indexed. */
@@ -58,7 +58,7 @@ class ClusterJournal {
   #last: Promise<unknown> = Promise.resolve();
   #nextFlush: Promise<void> | undefined;
 
-  constructor(api: StoreApi, texts: Texts, cluster: string) {
+  constructor(api: StoreApi, texts: SecretTextStore, cluster: string) {
     this.#api = api;
     this.#texts = texts;
     this.#cluster = cluster;
@@ -98,7 +98,7 @@ class ClusterJournal {
   async #write(backlog: Backlog): Promise<void> {
     const { run, pieces, records } = backlog;
     if (!this.#ends.has(run.runId)) await this.#enter(run);
-    pieces.push(...piecesOf(records.slice(backlog.cut)));
+    pieces.push(...splitIntoPieces(records.slice(backlog.cut)));
     backlog.cut = records.length;
     for (let [piece] = pieces; piece !== undefined; [piece] = pieces) {
       await this.#add(run.runId, piece);
@@ -168,7 +168,7 @@ function isFull(chunk: string): boolean {
 }
 
 /** Lines of `ID NUMBER/COUNT TEXT`. The texts of one id, joined, are a JSON array of records. */
-function piecesOf(records: readonly string[]): readonly string[] {
+function splitIntoPieces(records: readonly string[]): readonly string[] {
   if (records.length === 0) return [];
   // Escape surrogates, because a pair that is split between two pieces cannot be encoded as UTF-8.
   const json = `[${records.join(',')}]`.replaceAll(

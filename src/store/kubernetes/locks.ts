@@ -13,7 +13,7 @@ import type { LockAttempt, LockOwner, LockStore } from '../lock.ts';
 import type { StoreApi } from './api.ts';
 import type { LeaseExpiryTracker } from './sightings.ts';
 
-export interface LeaseParts {
+export interface LeaseContext {
   readonly api: StoreApi;
   readonly sightings: LeaseExpiryTracker;
   /** A globally unique id of this process. */
@@ -22,12 +22,12 @@ export interface LeaseParts {
 }
 
 export class KubernetesLocks implements LockStore {
-  readonly #parts: LeaseParts;
+  readonly #parts: LeaseContext;
   /** Maps holder to cluster, for each lock that this process holds or is acquiring. */
   readonly #active = new Map<string, string>();
   #turns = 0;
 
-  constructor(parts: LeaseParts) {
+  constructor(parts: LeaseContext) {
     this.#parts = parts;
   }
 
@@ -86,7 +86,7 @@ export class KubernetesLocks implements LockStore {
 
 /** Wraps a lock's Lease calls to track how long the lock stays safe, and aborts `lost` when it no longer is. */
 class Fence implements LeaseServer {
-  readonly #parts: LeaseParts;
+  readonly #parts: LeaseContext;
   readonly #cluster: string;
   readonly #holder: string;
   readonly #lost = new AbortController();
@@ -94,7 +94,7 @@ class Fence implements LeaseServer {
   #seen: Lease | undefined;
   #failure: unknown;
 
-  constructor(parts: LeaseParts, cluster: string, holder: string) {
+  constructor(parts: LeaseContext, cluster: string, holder: string) {
     this.#parts = parts;
     this.#cluster = cluster;
     this.#holder = holder;
@@ -158,11 +158,11 @@ class Fence implements LeaseServer {
 }
 
 export function processOf(holder: string): string | undefined {
-  return textField(fieldsIn(holder), 'process');
+  return textField(parseHolder(holder), 'process');
 }
 
 function ownerOf(holder: string): LockOwner {
-  const fields = fieldsIn(holder);
+  const fields = parseHolder(holder);
   return {
     pid: Number(fields['pid'] ?? 0),
     host: textField(fields, 'host') ?? 'an unknown host',
@@ -172,7 +172,7 @@ function ownerOf(holder: string): LockOwner {
 }
 
 /** Tolerates invalid JSON, since the Lease may have been written by hand. */
-function fieldsIn(holder: string): ReturnType<typeof fieldsOf> {
+function parseHolder(holder: string): ReturnType<typeof fieldsOf> {
   try {
     return fieldsOf(JSON.parse(holder));
   } catch {

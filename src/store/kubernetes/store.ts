@@ -2,15 +2,17 @@
 import type { Store } from '../port.ts';
 import { recordText, recordValue, type Records } from '../records.ts';
 import { createStoreApi, type StoreApi, type StoreConnection } from './api.ts';
-import { LeaseDivision } from './division.ts';
+import { LeaseSharding } from './division.ts';
 import { createKubernetesJournal } from './journal.ts';
-import { KubernetesLocks, type LeaseParts } from './locks.ts';
+import { KubernetesLocks, type LeaseContext } from './locks.ts';
 import { LeaseExpiryTracker } from './sightings.ts';
-import { createTexts, type Texts } from './texts.ts';
+import { createSecretTextStore, type SecretTextStore } from './texts.ts';
 
-export function createKubernetesStore(options: StoreConnection & Pick<LeaseParts, 'id' | 'leaseMs'>): Required<Store> {
+export function createKubernetesStore(
+  options: StoreConnection & Pick<LeaseContext, 'id' | 'leaseMs'>,
+): Required<Store> {
   const api = createStoreApi(options);
-  const texts = createTexts(api);
+  const texts = createSecretTextStore(api);
   const parts = { api, sightings: new LeaseExpiryTracker(api.clock), id: options.id, leaseMs: options.leaseMs };
   const locks = new KubernetesLocks(parts);
   return {
@@ -24,14 +26,14 @@ export function createKubernetesStore(options: StoreConnection & Pick<LeaseParts
     }),
     records: createRecords(api, texts),
     async divide(needs) {
-      const division = new LeaseDivision(parts, locks, needs);
+      const division = new LeaseSharding(parts, locks, needs);
       await division.start();
       return division;
     },
   };
 }
 
-function createRecords(api: StoreApi, texts: Texts): Records {
+function createRecords(api: StoreApi, texts: SecretTextStore): Records {
   return {
     read: async (cluster, name) => recordValue(await texts.read(api.nameOf('record', cluster, name)), name),
     async update(cluster, name, change) {

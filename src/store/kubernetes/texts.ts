@@ -10,7 +10,7 @@ import { map, parse, text as textAt } from '../../kubernetes/objects.ts';
 import { RECORD_FIELDS, STORE_SECRET_TYPE } from '../../kubernetes/records.ts';
 import type { StoreApi } from './api.ts';
 
-export interface Texts {
+export interface SecretTextStore {
   /** Returns undefined if nothing is stored under this name. */
   read(name: string): Promise<string | undefined>;
   /** Updates the text and resolves with the result; returning undefined deletes it. `change` is called again after a write conflict. */
@@ -27,7 +27,7 @@ const KEY = 'text.gz';
 /** The retry limit for write conflicts. One competing writer succeeds in each round. */
 const ATTEMPTS = 60;
 
-export function createTexts(api: StoreApi): Texts {
+export function createSecretTextStore(api: StoreApi): SecretTextStore {
   return {
     read: async (name) => (await readSecret(api, name))?.text,
     async change(name, change) {

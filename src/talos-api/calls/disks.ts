@@ -3,12 +3,12 @@ import { BlockDeviceWipeDescriptor_Method, Disk_DiskType, StorageService } from 
 import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';
 import type { DiskCalls, LegacyDisk } from '../port.ts';
-import { ask, toNumber } from './reply.ts';
+import { callUnary, toNumber } from './reply.ts';
 
 export function createDiskCalls(caller: Caller): DiskCalls {
   return {
     async disks(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Disks',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -28,7 +28,7 @@ export function createDiskCalls(caller: Caller): DiskCalls {
       }));
     },
     async blockDeviceWipe(request, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: `BlockDeviceWipe of ${request.device}`,
         deadlineMs: request.method === 'zeroes' ? DEADLINES_MS.image : DEADLINES_MS.change,
         options,

@@ -6,7 +6,7 @@ import { TalosApiError } from '../errors.ts';
 import type { EtcdAlarm, EtcdCalls, EtcdMemberStatus } from '../port.ts';
 import type { EtcdMemberStatus as WireStatus } from '../../gen/proto/machine/etcd_pb.ts';
 import { machineClient, type MachineClient } from './machine-client.ts';
-import { bytesOf, ask, toNumber } from './reply.ts';
+import { bytesOf, callUnary, toNumber } from './reply.ts';
 
 const DATABASE = '/var/lib/etcd/member/snap/db';
 
@@ -22,7 +22,7 @@ function memberCalls(
   return {
     async etcdMemberList(request, options) {
       const queryLocal = request?.local ?? false;
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'EtcdMemberList',
         deadlineMs: DEADLINES_MS.etcd,
         options,
@@ -37,7 +37,7 @@ function memberCalls(
       }));
     },
     async etcdStatus(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'EtcdStatus',
         deadlineMs: DEADLINES_MS.etcd,
         options,
@@ -48,7 +48,7 @@ function memberCalls(
       return memberStatus(status);
     },
     async etcdForfeitLeadership(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'EtcdForfeitLeadership',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -58,7 +58,7 @@ function memberCalls(
       return member === '' ? undefined : member;
     },
     async etcdLeave(options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: 'EtcdLeaveCluster',
         deadlineMs: DEADLINES_MS.etcdLeave,
         options,
@@ -66,7 +66,7 @@ function memberCalls(
       });
     },
     async etcdRemoveMember(id, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: 'EtcdRemoveMemberByID',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -96,7 +96,7 @@ function snapshotCalls(
         run: (wire) => bytesOf(machine.read({ path: DATABASE }, wire), `Read of ${DATABASE}`),
       }),
     async etcdRecover(snapshot, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: 'EtcdRecover',
         deadlineMs: DEADLINES_MS.etcdRecover,
         options,
@@ -112,7 +112,7 @@ function upkeepCalls(
 ): Pick<EtcdCalls, 'etcdAlarms' | 'etcdDisarmAlarms' | 'etcdDefragment'> {
   return {
     async etcdAlarms(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'EtcdAlarmList',
         deadlineMs: DEADLINES_MS.etcd,
         options,
@@ -121,7 +121,7 @@ function upkeepCalls(
       return reply.memberAlarms.map(memberAlarm);
     },
     async etcdDisarmAlarms(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'EtcdAlarmDisarm',
         deadlineMs: DEADLINES_MS.etcd,
         options,
@@ -130,7 +130,7 @@ function upkeepCalls(
       return reply.memberAlarms.map(memberAlarm);
     },
     async etcdDefragment(options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: 'EtcdDefragment',
         deadlineMs: DEADLINES_MS.etcdDefragment,
         options,

@@ -7,7 +7,7 @@ import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';
 import { isTalosError, TalosApiError } from '../errors.ts';
 import type { CallOptions, ImageCalls, ImageStore, InstallerProgress, PulledImage } from '../port.ts';
-import { ask } from './reply.ts';
+import { callUnary } from './reply.ts';
 
 /** The containerd driver and namespace of each image store. Talos has no store for {CONTAINERD, NS_CRI}. */
 const STORES = {
@@ -82,7 +82,7 @@ async function pullLegacy(
   options: CallOptions | undefined,
 ): Promise<PulledImage> {
   const { namespace } = STORES[store];
-  await ask(caller, {
+  await callUnary(caller, {
     call: `ImagePull of ${image}`,
     deadlineMs: DEADLINES_MS.image,
     options,

@@ -11,7 +11,7 @@ import type { CallOptions } from '../port.ts';
 import type { ApplyMode, ApplyRequest, ApplyResult, FileEntry, NodeCalls } from '../port-node.ts';
 import { decodeNodeEvent } from './events.ts';
 import { machineClient, type MachineClient } from './machine-client.ts';
-import { bytesOf, checked, collect, linesOf, ask, toNumber } from './reply.ts';
+import { bytesOf, throwIfFailed, collect, linesOf, callUnary, toNumber } from './reply.ts';
 import { sequenceCalls } from './sequences.ts';
 
 export function createNodeCalls(caller: Caller): NodeCalls {
@@ -46,7 +46,7 @@ function configurationCalls(
         recoverEtcd: request?.recoverEtcd ?? false,
         recoverSkipHashCheck: request?.skipHashCheck ?? false,
       };
-      await ask(caller, {
+      await callUnary(caller, {
         call,
         deadlineMs: DEADLINES_MS.bootstrap,
         options,
@@ -55,7 +55,7 @@ function configurationCalls(
     },
     async generateClientConfiguration({ roles, ttlMs }, options) {
       const wanted = { roles: [...roles], crtTtl: durationFromMs(ttlMs) };
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'GenerateClientConfiguration',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -81,7 +81,7 @@ async function applyConfiguration(
     // Omit the timeout unless given, because zero means "roll back at once".
     ...(request.tryTimeoutMs === undefined ? {} : { tryModeTimeout: durationFromMs(request.tryTimeoutMs) }),
   };
-  const reply = await ask(caller, {
+  const reply = await callUnary(caller, {
     call,
     deadlineMs: DEADLINES_MS.apply,
     options,
@@ -110,7 +110,7 @@ function metaCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'met
   return {
     async metaWrite(key, value, options) {
       const wanted = { key, value: new TextEncoder().encode(value) };
-      await ask(caller, {
+      await callUnary(caller, {
         call: `MetaWrite of key ${key}`,
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -118,7 +118,7 @@ function metaCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'met
       });
     },
     async metaDelete(key, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: `MetaDelete of key ${key}`,
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -155,7 +155,7 @@ function fileCalls(
       const found: FileEntry[] = [];
       try {
         for await (const file of files) {
-          checked(file, call);
+          throwIfFailed(file, call);
           if (file.relativeName === '.') continue;
           found.push({
             path: file.name,
@@ -171,7 +171,7 @@ function fileCalls(
       return found;
     },
     async mounts(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Mounts',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -193,7 +193,7 @@ function systemInfoCalls(
 ): Pick<NodeCalls, 'version' | 'memory' | 'hostname' | 'time'> {
   return {
     async version(options) {
-      const { version, platform } = await ask(caller, {
+      const { version, platform } = await callUnary(caller, {
         call: 'Version',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -208,7 +208,7 @@ function systemInfoCalls(
       };
     },
     async memory(options) {
-      const { meminfo } = await ask(caller, {
+      const { meminfo } = await callUnary(caller, {
         call: 'Memory',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -220,7 +220,7 @@ function systemInfoCalls(
       };
     },
     async hostname(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Hostname',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -231,7 +231,7 @@ function systemInfoCalls(
     async time(request, options) {
       const service = caller.client(TimeService);
       const server = request?.server;
-      const answer = await ask(caller, {
+      const answer = await callUnary(caller, {
         call: 'Time',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -285,7 +285,7 @@ function streamCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'e
         run: (wire) =>
           mapped(
             caller.client(ClusterService).healthCheck(wanted, wire),
-            (progress) => checked(progress, 'HealthCheck').message,
+            (progress) => throwIfFailed(progress, 'HealthCheck').message,
           ),
       });
     },

@@ -11,7 +11,7 @@ interface Element {
 }
 
 /** Makes a unary call and returns the only element of its reply. */
-export async function ask<T extends Element>(
+export async function callUnary<T extends Element>(
   caller: Caller,
   request: UnaryCall<{ readonly messages: readonly T[] }>,
 ): Promise<T> {
@@ -19,7 +19,7 @@ export async function ask<T extends Element>(
 }
 
 /** Returns the element, or throws the error in its metadata. */
-export function checked<T extends Element>(element: T, call: string): T {
+export function throwIfFailed<T extends Element>(element: T, call: string): T {
   const error = element.metadata?.error ?? '';
   if (error !== '') throw new TalosApiError('failed', `${call}: ${redactServerMessage(error)}`);
   return element;
@@ -34,7 +34,7 @@ export async function* bytesOf(
   call: string,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const message of messages) {
-    checked(message, call);
+    throwIfFailed(message, call);
     if (message.bytes.length > 0) yield message.bytes;
   }
 }
@@ -68,5 +68,5 @@ function only<T extends Element>(reply: { readonly messages: readonly T[] }, cal
   if (element === undefined || more.length > 0) {
     throw new TalosApiError('failed', `${call}: expected one answer, got ${reply.messages.length}`);
   }
-  return checked(element, call);
+  return throwIfFailed(element, call);
 }

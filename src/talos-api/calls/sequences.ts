@@ -9,7 +9,7 @@ import { DEADLINES_MS } from '../deadlines.ts';
 import type { CallOptions } from '../port.ts';
 import type { NodeCalls, ResetRequest, StartedSequence, UpgradeRequest } from '../port-node.ts';
 import { machineClient, type MachineClient } from './machine-client.ts';
-import { ask } from './reply.ts';
+import { callUnary } from './reply.ts';
 
 export function sequenceCalls(
   caller: Caller,
@@ -23,7 +23,7 @@ export function sequenceCalls(
   return {
     async reboot(request, options) {
       const mode = modes[request?.mode ?? 'default'];
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Reboot',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -33,7 +33,7 @@ export function sequenceCalls(
     },
     async reset(request, options) {
       const wanted = resetRequest(request);
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Reset',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -43,7 +43,7 @@ export function sequenceCalls(
     },
     async shutdown(request, options) {
       const force = request?.force ?? false;
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Shutdown',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -52,7 +52,7 @@ export function sequenceCalls(
       return { actorId: reply.actorId };
     },
     async rollback(options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: 'Rollback',
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -93,7 +93,7 @@ async function upgrade(
     rebootMode:
       request.rebootMode === 'powercycle' ? UpgradeRequest_RebootMode.POWERCYCLE : UpgradeRequest_RebootMode.DEFAULT,
   };
-  const reply = await ask(caller, {
+  const reply = await callUnary(caller, {
     call,
     deadlineMs: DEADLINES_MS.image,
     options,

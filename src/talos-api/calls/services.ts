@@ -6,13 +6,13 @@ import type { Caller } from '../caller.ts';
 import { DEADLINES_MS } from '../deadlines.ts';
 import type { ServiceCalls, ServiceHealth, ServiceInfo } from '../port.ts';
 import { machineClient, type MachineClient } from './machine-client.ts';
-import { bytesOf, linesOf, ask } from './reply.ts';
+import { bytesOf, linesOf, callUnary } from './reply.ts';
 
 export function createServiceCalls(caller: Caller): ServiceCalls {
   const machine = machineClient(caller);
   return {
     async serviceList(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'ServiceList',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -21,7 +21,7 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
       return reply.services.map(serviceInfo);
     },
     async serviceStart(id, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: `ServiceStart of ${id}`,
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -29,7 +29,7 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
       });
     },
     async serviceStop(id, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: `ServiceStop of ${id}`,
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -37,7 +37,7 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
       });
     },
     async serviceRestart(id, options) {
-      await ask(caller, {
+      await callUnary(caller, {
         call: `ServiceRestart of ${id}`,
         deadlineMs: DEADLINES_MS.change,
         options,
@@ -51,7 +51,7 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
 function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'logIds' | 'containers' | 'logs'> {
   return {
     async logIds(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'LogsContainers',
         deadlineMs: DEADLINES_MS.read,
         options,
@@ -60,7 +60,7 @@ function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'l
       return reply.ids;
     },
     async containers(options) {
-      const reply = await ask(caller, {
+      const reply = await callUnary(caller, {
         call: 'Containers',
         deadlineMs: DEADLINES_MS.read,
         options,

@@ -85,7 +85,7 @@ export const text: z.ZodType<string> = z
   .transform((value) => String(value ?? ''));
 
 /** A Go enum whose first value is left out of the YAML (`omitempty`). */
-export function word(first: string): z.ZodType<string> {
+export function enumWithDefault(first: string): z.ZodType<string> {
   return text.transform((value) => (value === '' ? first : value));
 }
 

@@ -15,7 +15,7 @@ export interface MachineConfigText {
   readonly updatedMs: number;
 }
 
-export interface HeldConfigs {
+export interface ActiveAndStoredConfigs {
   readonly active: MachineConfigText;
   /** Absent until a config is applied in this boot. The stored config is then still the one that the node booted with. */
   readonly persistent?: MachineConfigText;
@@ -40,10 +40,10 @@ export async function readActiveMachineConfig(
 }
 
 /** Reads both configs in one call, so that an apply cannot come in between. Undefined in maintenance mode without a config. */
-export async function readHeldConfigs(
+export async function readActiveAndStoredConfigs(
   session: Pick<ResourceCalls, 'listResources'>,
   options?: CallOptions,
-): Promise<HeldConfigs | undefined> {
+): Promise<ActiveAndStoredConfigs | undefined> {
   const { namespace, type, decode } = machineConfigKind;
   const all = await session.listResources({ namespace, type }, options);
   const [active, persistent] = ['v1alpha1', 'persistent'].map((id) => all.find(({ metadata }) => metadata.id === id));
@@ -54,7 +54,7 @@ export async function readHeldConfigs(
  * True if the active config was applied in TRY mode. The node rolls back by itself, or at the next boot if another apply cancelled the timer.
  * Without `persistent`, only tries and their rollbacks have incremented the version, so an even version means an active try.
  */
-export function isInTryMode({ active, persistent }: HeldConfigs): boolean {
+export function isInTryMode({ active, persistent }: ActiveAndStoredConfigs): boolean {
   if (persistent === undefined) return active.version % 2n === 0n;
   return active.text !== persistent.text && active.updatedMs > persistent.updatedMs;
 }

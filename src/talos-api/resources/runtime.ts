@@ -1,7 +1,7 @@
 /** Services, diagnostics, time and the unattended install (1.14) as resources. */
 import * as z from 'zod';
 import type { ServiceHealth } from '../port.ts';
-import { defineKind, flag, text, texts, word, type ResourceKind } from './kind.ts';
+import { defineKind, flag, text, texts, enumWithDefault, type ResourceKind } from './kind.ts';
 
 /** Exists only while the service runs. */
 export interface ServiceStatus {
@@ -48,6 +48,6 @@ export const unattendedInstallKind: ResourceKind<UnattendedInstallStatus> = defi
   namespace: 'runtime',
   type: 'UnattendedInstallStatuses.runtime.talos.dev',
   id: 'unattended-install',
-  schema: z.object({ image: text, phase: word('pending'), error: text }),
+  schema: z.object({ image: text, phase: enumWithDefault('pending'), error: text }),
   map: (spec) => spec,
 });

@@ -1,6 +1,6 @@
 /** The content that was found on disks (DiscoveredVolumes), and the volumes that Talos made of it (VolumeStatuses). */
 import * as z from 'zod';
-import { count, defineKind, text, texts, word, type ResourceKind } from './kind.ts';
+import { count, defineKind, text, texts, enumWithDefault, type ResourceKind } from './kind.ts';
 import { singleLine } from '../../base/single-line.ts';
 
 export interface DiscoveredVolume {
@@ -89,8 +89,8 @@ export const volumeStatusKind: ResourceKind<VolumeStatus> = defineKind({
     parentLocation: text,
     partitionUUID: text,
     size: count,
-    filesystem: word('none'),
-    encryptionProvider: word('none'),
+    filesystem: enumWithDefault('none'),
+    encryptionProvider: enumWithDefault('none'),
     encryptionFailedSyncs: texts,
     mountSpec: z.object({ targetPath: text }).nullish(),
     errorMessage: text,

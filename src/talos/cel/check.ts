@@ -13,8 +13,8 @@ import { typeText } from './types.ts';
 
 /** Explains why Talos rejects the expression. Undefined if it is valid. */
 export function celProblem(expression: string, environment: CelEnvironmentName, minor: TalosMinor): string | undefined {
-  if (environment === 'link' && RENDERED.test(expression)) return undefined;
-  const form = `${environment} ${minor} ${withoutTexts(expression)}`;
+  if (environment === 'link' && GENERATED_LINK_SELECTOR.test(expression)) return undefined;
+  const form = `${environment} ${minor} ${blankStringLiterals(expression)}`;
   if (goodForms.has(form)) return undefined;
   const problem = problemOf(expression, environment, minor);
   if (problem === undefined && goodForms.size < FORMS_KEPT) goodForms.add(form);
@@ -25,14 +25,14 @@ export function celProblem(expression: string, environment: CelEnvironmentName, 
  * The link selector that Ichor writes into nearly every config. It is accepted unparsed, because loading the CEL parser takes longer than
  * checking a small cluster.
  */
-const RENDERED = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"$/;
+const GENERATED_LINK_SELECTOR = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"$/;
 
 /** Caches valid expressions without their string contents, so `disk.serial == "…"` is parsed once for all nodes. */
 const goodForms = new Set<string>();
 const FORMS_KEPT = 1_024;
 
 /** Blanks string literals, whose content affects neither syntax nor type. Expressions with unusual literals are left unchanged. */
-function withoutTexts(expression: string): string {
+function blankStringLiterals(expression: string): string {
   const parts = expression.split('"');
   const isPlain =
     parts.length % 2 === 1 &&

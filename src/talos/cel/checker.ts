@@ -26,7 +26,7 @@ export class CelProblem extends Error {
   override readonly name = 'CelProblem';
 }
 
-export interface Checking {
+export interface TypeCheckContext {
   readonly environment: CelEnvironment;
   /** The stack of variable scopes, innermost last. Macros push their loop variables. */
   readonly scopes: readonly ReadonlyMap<string, CelType>[];
@@ -47,7 +47,7 @@ export function outputType(expr: Expr, environment: CelEnvironment): CelType {
   let count = 0;
   const found: Substitution = new Map();
   const fresh = (): CelType => ({ kind: 'variable', name: `#${(count += 1)}` });
-  const type = typed(expr, {
+  const type = inferType(expr, {
     environment,
     scopes: [environment.variables],
     found,
@@ -57,7 +57,7 @@ export function outputType(expr: Expr, environment: CelEnvironment): CelType {
   return substituted(type, found, true);
 }
 
-function typed(expr: Expr | undefined, at: Checking): CelType {
+function inferType(expr: Expr | undefined, at: TypeCheckContext): CelType {
   const kind = expr?.exprKind;
   switch (kind?.case) {
     case 'constExpr':
@@ -70,8 +70,8 @@ function typed(expr: Expr | undefined, at: Checking): CelType {
       return call(kind.value, at);
     case 'listExpr':
       return listOf(
-        joined(
-          kind.value.elements.map((element) => typed(element, at)),
+        commonType(
+          kind.value.elements.map((element) => inferType(element, at)),
           at,
         ),
       );
@@ -110,7 +110,7 @@ const TYPE_NAMES = new Set([
   'google.protobuf.Timestamp',
 ]);
 
-function identifier(name: string, at: Checking): CelType {
+function identifier(name: string, at: TypeCheckContext): CelType {
   const bare = name.replace(/^\./, '');
   const known = variable(bare, at);
   if (known !== undefined) return known;
@@ -122,7 +122,7 @@ function identifier(name: string, at: Checking): CelType {
   throw new CelProblem(`there is no ${JSON.stringify(bare)} here`);
 }
 
-function variable(name: string, at: Checking): CelType | undefined {
+function variable(name: string, at: TypeCheckContext): CelType | undefined {
   for (const scope of at.scopes.toReversed()) {
     const type = scope.get(name);
     if (type !== undefined) return type;
@@ -139,16 +139,16 @@ function qualifiedName(expr: Expr | undefined): string | undefined {
   return operand === undefined ? undefined : `${operand}.${kind.value.field}`;
 }
 
-function selection(value: Kind<'selectExpr'>, at: Checking): CelType {
+function selection(value: Kind<'selectExpr'>, at: TypeCheckContext): CelType {
   const operandName = qualifiedName(value.operand);
   const name = operandName === undefined || value.testOnly ? undefined : `${operandName}.${value.field}`;
   if (name !== undefined && (TYPE_NAMES.has(name) || at.environment.messages[name] !== undefined))
     return identifier(name, at);
-  const type = fieldType(substituted(typed(value.operand, at), at.found, false), value.field, at);
+  const type = fieldType(substituted(inferType(value.operand, at), at.found, false), value.field, at);
   return value.testOnly ? BOOL : type;
 }
 
-function fieldType(operand: CelType, field: string, at: Checking): CelType {
+function fieldType(operand: CelType, field: string, at: TypeCheckContext): CelType {
   if (operand.kind === 'applied' && operand.name === 'map') return operand.of[1] ?? DYN;
   if (operand.kind === 'applied' && operand.name === 'optional_type') {
     return { ...operand, of: [fieldType(operand.of[0] ?? DYN, field, at)] };
@@ -168,7 +168,7 @@ function shortName(type: CelType): string {
   return type.kind === 'message' ? type.name.slice(type.name.lastIndexOf('.') + 1) : typeText(type);
 }
 
-function call(value: Kind<'callExpr'>, at: Checking): CelType {
+function call(value: Kind<'callExpr'>, at: TypeCheckContext): CelType {
   const targetName = qualifiedName(value.target);
   const qualified = targetName === undefined ? undefined : `${targetName}.${value.function}`;
   if (qualified !== undefined && at.environment.functions.has(qualified))
@@ -182,9 +182,9 @@ interface CallShape {
   readonly isMethod: boolean;
 }
 
-function resolve(name: string, shape: CallShape, at: Checking): CelType {
+function resolve(name: string, shape: CallShape, at: TypeCheckContext): CelType {
   const overloads = at.environment.functions.get(name.replace(/^\./, ''));
-  const args = shape.args.map((arg) => typed(arg, at));
+  const args = shape.args.map((arg) => inferType(arg, at));
   if (overloads === undefined) throw new CelProblem(`there is no function ${JSON.stringify(name)} here`);
   let result: CelType | undefined;
   for (const overload of overloads) {
@@ -200,12 +200,12 @@ function resolve(name: string, shape: CallShape, at: Checking): CelType {
 
 const NUMBERS: ReadonlySet<string> = new Set(['int', 'uint', 'double']);
 
-function isMixedComparison(name: string, args: readonly CelType[], at: Checking): boolean {
+function isMixedComparison(name: string, args: readonly CelType[], at: TypeCheckContext): boolean {
   const isComparison = ['_<_', '_<=_', '_>_', '_>=_'].includes(name);
   return isComparison && args.every((arg) => NUMBERS.has(typeText(substituted(arg, at.found, false))));
 }
 
-function matchedResult(overload: Overload, args: readonly CelType[], at: Checking): CelType | undefined {
+function matchedResult(overload: Overload, args: readonly CelType[], at: TypeCheckContext): CelType | undefined {
   if (overload.args.length !== args.length) return undefined;
   const renamed = new Map<string, CelType>();
   const instance = (type: CelType): CelType => {
@@ -235,7 +235,7 @@ function numberHint(given: string): string {
 }
 
 /** The common type of several; dyn when there is none. */
-function joined(types: readonly CelType[], at: Checking): CelType {
+function commonType(types: readonly CelType[], at: TypeCheckContext): CelType {
   let common: CelType | undefined;
   for (const type of types) {
     if (common === undefined) common = type;
@@ -248,34 +248,36 @@ function joined(types: readonly CelType[], at: Checking): CelType {
   return common ?? at.fresh();
 }
 
-function struct(value: Kind<'structExpr'>, at: Checking): CelType {
+function struct(value: Kind<'structExpr'>, at: TypeCheckContext): CelType {
   if (value.messageName !== '') {
-    for (const entry of value.entries) typed(entry.value, at);
+    for (const entry of value.entries) inferType(entry.value, at);
     const name = value.messageName.replace(/^\./, '');
     if (at.environment.messages[name] === undefined && !name.startsWith('google.protobuf.'))
       throw new CelProblem(`there is no message ${JSON.stringify(name)} here`);
     return name.startsWith('google.protobuf.') ? DYN : { kind: 'message', name };
   }
-  const keys = value.entries.map((entry) => (entry.keyKind.case === 'mapKey' ? typed(entry.keyKind.value, at) : DYN));
+  const keys = value.entries.map((entry) =>
+    entry.keyKind.case === 'mapKey' ? inferType(entry.keyKind.value, at) : DYN,
+  );
   return mapOf(
-    joined(keys, at),
-    joined(
-      value.entries.map((entry) => typed(entry.value, at)),
+    commonType(keys, at),
+    commonType(
+      value.entries.map((entry) => inferType(entry.value, at)),
       at,
     ),
   );
 }
 
 /** Checks a comprehension: the expansion of `all`, `exists`, `map` or `filter`. */
-function comprehension(value: Kind<'comprehensionExpr'>, at: Checking): CelType {
-  const element = elementType(substituted(typed(value.iterRange, at), at.found, false));
-  const accumulator = typed(value.accuInit, at);
+function comprehension(value: Kind<'comprehensionExpr'>, at: TypeCheckContext): CelType {
+  const element = elementType(substituted(inferType(value.iterRange, at), at.found, false));
+  const accumulator = inferType(value.accuInit, at);
   at.state.comparesMixedNumbers = true;
-  const outer: Checking = { ...at, scopes: [...at.scopes, new Map([[value.accuVar, accumulator]])] };
-  const inner: Checking = { ...at, scopes: [...outer.scopes, new Map([[value.iterVar, element]])] };
-  requireAssignable(typed(value.loopCondition, inner), BOOL, at);
-  requireAssignable(typed(value.loopStep, inner), accumulator, at);
-  return substituted(typed(value.result, outer), at.found, false);
+  const outer: TypeCheckContext = { ...at, scopes: [...at.scopes, new Map([[value.accuVar, accumulator]])] };
+  const inner: TypeCheckContext = { ...at, scopes: [...outer.scopes, new Map([[value.iterVar, element]])] };
+  requireAssignable(inferType(value.loopCondition, inner), BOOL, at);
+  requireAssignable(inferType(value.loopStep, inner), accumulator, at);
+  return substituted(inferType(value.result, outer), at.found, false);
 }
 
 function elementType(range: CelType): CelType {
@@ -284,7 +286,7 @@ function elementType(range: CelType): CelType {
   throw new CelProblem(`${typeText(range)} cannot be iterated, because it is not a list or map`);
 }
 
-function requireAssignable(type: CelType, wanted: CelType, at: Checking): void {
+function requireAssignable(type: CelType, wanted: CelType, at: TypeCheckContext): void {
   if (assignable(type, wanted, at.found)) return;
   throw new CelProblem(
     `it is ${typeText(substituted(type, at.found, true))} where ${typeText(substituted(wanted, at.found, true))} is needed`,

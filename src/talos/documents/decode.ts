@@ -6,7 +6,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isBeyondTables } from '../../catalog/versions.ts';
-import { documentOnlyKeys, isEtcdKind, takesEtcdDocuments } from '../etcd-documents.ts';
+import { documentOnlyKeys, isEtcdKind, supportsEtcdDocuments } from '../etcd-documents.ts';
 import { assemble } from '../values/assemble.ts';
 import { contextFor, LEGACY_KIND, readRoot, textAt } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
@@ -112,7 +112,7 @@ function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): read
   const word = (key: string): string => attempt(() => textAt(target, key)).value ?? '';
   const identity = { kind: word('kind') || LEGACY_KIND, name: word('name') };
   const type = context.table.kinds.get(identity.kind)?.root;
-  const unknown = type === undefined || !isAboutKey(reason) ? [] : unknownKeys(context.table, type, target);
+  const unknown = type === undefined || !isUnknownKeyError(reason) ? [] : unknownKeys(context.table, type, target);
   if (unknown.length === 0) return [problemOf(reason, identity)];
   return unknown.map(({ path, key, nearest }) => ({
     severity: 'error',
@@ -124,7 +124,7 @@ function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): read
   }));
 }
 
-function isAboutKey(reason: unknown): boolean {
+function isUnknownKeyError(reason: unknown): boolean {
   return messageOf(reason).includes('is unknown here');
 }
 
@@ -145,29 +145,29 @@ function noticesIn(
     position: positionAt(root, path),
   });
   if (document.kind === 'unknown') {
-    return takesEtcdDocuments(talos) && isEtcdKind(identity.kind)
+    return supportsEtcdDocuments(talos) && isEtcdKind(identity.kind)
       ? documentOnlyKeys(fieldsOf(plainValue(root))).map((key) => notice([key], `${JSON.stringify(key)} in`))
       : [notice([], 'the kind', nearest(identity.kind, context.table.kinds.keys()))];
   }
   const keys = new Map(unknownKeys(context.table, document.typeName, root).map((key) => [key.path.join('\0'), key]));
-  return unreadIn(document.value, []).map((path) => {
+  return unparsedPaths(document.value, []).map((path) => {
     const key = keys.get(path.join('\0'));
     return notice(path, key === undefined ? 'such a value in' : `${JSON.stringify(key.key)} in`, key?.nearest);
   });
 }
 
 /** The paths of values that were kept unparsed because their key or form is unknown. */
-function unreadIn(value: GoValue, path: readonly (string | number)[]): readonly (readonly (string | number)[])[] {
+function unparsedPaths(value: GoValue, path: readonly (string | number)[]): readonly (readonly (string | number)[])[] {
   if (typeof value !== 'object' || value === null) return [];
   switch (value.kind) {
     case 'struct': {
       const unread = [...(value.unknown?.keys() ?? [])].map((key) => [...path, key]);
-      return [...unread, ...[...value.fields].flatMap(([key, inner]) => unreadIn(inner, [...path, key]))];
+      return [...unread, ...[...value.fields].flatMap(([key, inner]) => unparsedPaths(inner, [...path, key]))];
     }
     case 'list':
-      return value.items.flatMap((item, index) => unreadIn(item, [...path, index]));
+      return value.items.flatMap((item, index) => unparsedPaths(item, [...path, index]));
     case 'map':
-      return [...value.entries].flatMap(([key, inner]) => unreadIn(inner, [...path, key]));
+      return [...value.entries].flatMap(([key, inner]) => unparsedPaths(inner, [...path, key]));
     default:
       return [];
   }

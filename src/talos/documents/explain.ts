@@ -32,7 +32,7 @@ export function fieldFacts(
     type: describeType(field.type, documentTable(minor)),
     values: shape?.values ?? [],
     keys: shape?.fields.map(({ key }) => key) ?? [],
-    merge: mergeOf(field, documentTable(minor)),
+    merge: mergeStrategy(field, documentTable(minor)),
     since,
   };
 }
@@ -113,7 +113,7 @@ function describeNamedType(name: string, table: DocumentTable): string {
   return CUSTOM_TYPE_LABELS[name.slice(name.indexOf('.') + 1)] ?? 'section';
 }
 
-function mergeOf(field: FieldShape, table: DocumentTable): FieldFacts['merge'] {
+function mergeStrategy(field: FieldShape, table: DocumentTable): FieldFacts['merge'] {
   if (field.replace) return 'replace';
   const bare = withoutPointer(field.type);
   const shape = shapeOf(table, bare);

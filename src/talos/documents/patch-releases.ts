@@ -43,7 +43,7 @@ const CHANGES: readonly Change[] = [
 ];
 
 /** A version's patch number. Infinity if it has none or is newer than the tables. */
-export function patchOf(talos: string): number {
+export function patchNumber(talos: string): number {
   const patch = /^v?[0-9]+\.[0-9]+\.([0-9]+)/.exec(talos)?.[1];
   return patch === undefined || isBeyondTables(talos) ? Number.POSITIVE_INFINITY : Number(patch);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isBeyondTables, tablesOf, TALOS_MINORS } from '../../catalog/versions.ts';
+import { isBeyondTables, releaseWithTables, TALOS_MINORS } from '../../catalog/versions.ts';
 import { documentTable, shapeOf } from './tables.ts';
 
 test('every minor knows the legacy document and its own kinds', () => {
@@ -60,11 +60,11 @@ test.each([
   ['v1.15.0-alpha.0', '1.14', true],
   ['v2.0.0', '1.14', true],
 ])('%s is read by the tables of %s; it is beyond them: %s', (talos, minor, isBeyond) => {
-  expect([tablesOf(talos).minor, isBeyondTables(talos)]).toEqual([minor, isBeyond]);
+  expect([releaseWithTables(talos).minor, isBeyondTables(talos)]).toEqual([minor, isBeyond]);
 });
 
 test.each(['v1.10.9', 'main'])('%s has no tables', (talos) => {
-  expect(() => tablesOf(talos)).toThrow('is not a Talos version that Ichor writes configs for');
+  expect(() => releaseWithTables(talos)).toThrow('is not a Talos version that Ichor writes configs for');
   expect(isBeyondTables(talos)).toBe(false);
 });
 

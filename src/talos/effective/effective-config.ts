@@ -5,7 +5,7 @@
 import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
 import { documentsOf, type ConfigDocuments } from './documents.ts';
-import { aliasSelector, deviceEntries, documentEntry, endsDefaultDhcp } from './entries.ts';
+import { aliasSelector, deviceEntries, documentEntry, disablesDefaultDhcp } from './entries.ts';
 import type { LinkSelector } from './entries.ts';
 import { effectiveFirewall, type EffectiveFirewall } from './firewall.ts';
 import { effectiveHost, type EffectiveHost } from './host.ts';
@@ -56,7 +56,7 @@ export interface EffectiveConfig {
 export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig {
   const config = documentsOf(documents);
   const { legacy, one, has } = config;
-  const defaultDhcp = !documents.some((document) => endsDefaultDhcp(textAt(document, 'kind') ?? ''));
+  const defaultDhcp = !documents.some((document) => disablesDefaultDhcp(textAt(document, 'kind') ?? ''));
   const links = linksOf(config, documents.filter(isRecord)).map((link) =>
     defaultDhcp && !link.isConfigured && !link.isVirtual
       ? { ...link, dhcp: true, leases: ['ipv4' as const], isRouteLeased: true }

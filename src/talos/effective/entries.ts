@@ -56,7 +56,7 @@ const VIP_KINDS = ['Layer2VIPConfig', 'HCloudVIPConfig'];
 const VIRTUAL_DEVICES = ['bond', 'bridge', 'dummy', 'wireguard'];
 
 /** True if a document of this kind disables default DHCP on all links. */
-export function endsDefaultDhcp(kind: string): boolean {
+export function disablesDefaultDhcp(kind: string): boolean {
   return LINK_KINDS.includes(kind) || DHCP_KINDS.includes(kind);
 }
 

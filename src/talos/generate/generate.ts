@@ -1,7 +1,7 @@
 /**
  * Generates the configs of a cluster as `talosctl gen config` does: the same text, byte for byte, for the same secrets and options.
  */
-import { tablesOf } from '../../catalog/versions.ts';
+import { releaseWithTables } from '../../catalog/versions.ts';
 import { honoursPersist } from '../contract.ts';
 import { documentOf, encodeDocuments } from '../documents-text.ts';
 import type { Document } from '../documents-text.ts';
@@ -40,7 +40,7 @@ export function documentsFor(input: GenerateInput, type: MachineType): readonly 
 }
 
 export function generateConfig(input: GenerateInput): GeneratedConfig {
-  const minor = tablesOf(input.talos).minor;
+  const minor = releaseWithTables(input.talos).minor;
   const controlplane = patchedText(input, 'controlplane');
   const worker = patchedText(input, 'worker');
   return {
@@ -53,7 +53,7 @@ export function generateConfig(input: GenerateInput): GeneratedConfig {
 }
 
 function patchedText(input: GenerateInput, type: MachineType): PatchedText {
-  const text = encodeDocuments(documentsFor(input, type), tablesOf(input.talos).minor);
+  const text = encodeDocuments(documentsFor(input, type), releaseWithTables(input.talos).minor);
   const patches = [...(input.patches?.all ?? []), ...(input.patches?.[type] ?? [])];
   return patches.length === 0
     ? { text, warnings: [], notices: [] }

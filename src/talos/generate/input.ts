@@ -1,11 +1,11 @@
 /** The input of config generation, and its form with all defaults applied. */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
+import { releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
 import {
   defaultKubernetesVersion,
   hasKubernetesDocuments,
-  namesEndpointInApiServer,
+  addsEndpointToCertSans,
   parseContract,
 } from '../contract.ts';
 import type { VersionContract } from '../contract.ts';
@@ -100,7 +100,7 @@ export interface Generation {
 
 export function completeInput(input: GenerateInput, type: MachineType): Generation {
   const options = input.options ?? {};
-  const minor = tablesOf(input.talos).minor;
+  const minor = releaseWithTables(input.talos).minor;
   const contract = contractWithin(minor, input.contract ?? input.talos);
   const url = parseGoUrl(input.endpoint, minor);
   const isIpv6 = canonicalAddress(input.endpoint)?.includes(':') === true;
@@ -126,7 +126,7 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
     kubernetes: (input.kubernetes ?? defaultKubernetesVersion(minor)).replace(/^v/, ''),
     options,
     certSANs,
-    apiServerSANs: namesEndpointInApiServer(contract) ? [hostnameOf(url), ...certSANs] : certSANs,
+    apiServerSANs: addsEndpointToCertSans(contract) ? [hostnameOf(url), ...certSANs] : certSANs,
     dnsDomain: options.dnsDomain ?? 'cluster.local',
     podSubnets: options.podSubnets ?? [isIpv6 ? 'fc00:db8:10::/56' : '10.244.0.0/16'],
     serviceSubnets: options.serviceSubnets ?? [isIpv6 ? 'fc00:db8:20::/112' : '10.96.0.0/12'],

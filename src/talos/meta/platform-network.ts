@@ -156,11 +156,11 @@ function write(type: FieldType, node: SchematicNode | undefined, place: ReadPosi
     case 'tags':
       return tags(node, place);
     case 'bool':
-      return plain(isNull(node) ? 'false' : wordOf(node, place, 'bool'));
+      return plain(isNull(node) ? 'false' : readBoolOrInt(node, place, 'bool'));
     case 'int':
-      return plain(isNull(node) ? '0' : wordOf(node, place, 'int'));
+      return plain(isNull(node) ? '0' : readBoolOrInt(node, place, 'int'));
     case 'word':
-      return str(isNull(node) ? type.zero : checkedWord(type, textOf(node, place), place));
+      return str(isNull(node) ? type.zero : parseEnumValue(type, textOf(node, place), place));
     case 'duration':
       return str(isNull(node) ? '0s' : durationOf(textOf(node, place), place));
     case 'ip':
@@ -185,7 +185,7 @@ function itemsOf(node: SchematicNode | undefined, place: ReadPosition): readonly
   return node.items;
 }
 
-function wordOf(node: SchematicNode, place: ReadPosition, kind: 'bool' | 'int'): string {
+function readBoolOrInt(node: SchematicNode, place: ReadPosition, kind: 'bool' | 'int'): string {
   const resolved = node.kind === 'scalar' ? node.resolved : undefined;
   if (resolved?.kind !== kind)
     throw refused(place.path, kind === 'bool' ? 'must be true or false' : 'must be a whole number');
@@ -198,7 +198,7 @@ function textOf(node: SchematicNode, place: ReadPosition): string {
 }
 
 /** Enum values are case-insensitive (enumer). Flags are separated by commas without spaces. */
-function checkedWord(type: Extract<FieldType, { kind: 'word' }>, text: string, place: ReadPosition): string {
+function parseEnumValue(type: Extract<FieldType, { kind: 'word' }>, text: string, place: ReadPosition): string {
   if (type.isOpen === true && /^\d+$/.test(text)) return text;
   const given = type.isFlags === true ? text.split(',') : [text];
   const words = given.map((word) => type.words.find((known) => known.toLowerCase() === word.toLowerCase()));

@@ -15,7 +15,7 @@ import {
 import type { Document, Node } from 'yaml';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { tablesOf, type TalosMinor } from '../../catalog/versions.ts';
+import { releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
 import { noticesOf } from '../documents/decode.ts';
 import { pathText } from '../documents/finding.ts';
 import { contextFor } from '../values/document.ts';
@@ -28,7 +28,7 @@ import { MACHINE_RULES } from './rules-machine.ts';
 import { NETWORK_RULES } from './rules-network.ts';
 import type { MigrationRule, Target } from './rule.ts';
 import { mergeField, NewDocument } from './new-document.ts';
-import { chainOf, findPair, withEmptiedParents, indentOf, leadingComment, withoutPairs } from './source.ts';
+import { pairWithAncestors, findPair, withEmptiedParents, indentOf, leadingComment, withoutPairs } from './source.ts';
 import type { FoundPair } from './source.ts';
 import { impliedDocuments, isWholeConfig, refusedDocuments } from './whole-config.ts';
 
@@ -65,14 +65,14 @@ export interface Migration {
 
 /** A text without anything to migrate comes back as it is. JSON patches are left alone, with a notice. */
 export function migrateConfig(text: string, options: MigrateOptions): Migration {
-  const [from, to] = [tablesOf(options.from).minor, tablesOf(options.to).minor];
+  const [from, to] = [releaseWithTables(options.from).minor, releaseWithTables(options.to).minor];
   if (!isAtLeastMinor(to, from)) {
     throw new IchorError(
       'invalid-input',
       `configs are migrated to a later Talos, not from ${options.from} to ${options.to}`,
     );
   }
-  if (from !== to && isOperations(text, from)) {
+  if (from !== to && isJsonPatch(text, from)) {
     const message = `is a JSON patch, which Talos ${to} refuses for the configs that it generates; write it as a strategic merge`;
     return { text, changes: [], notices: [{ path: '', line: 1, message }] };
   }
@@ -117,7 +117,7 @@ function newerThanKnown(text: string, talos: string): readonly MigrationNotice[]
 }
 
 /** True for an RFC 6902 patch, recognised by its top-level list. */
-function isOperations(text: string, minor: TalosMinor): boolean {
+function isJsonPatch(text: string, minor: TalosMinor): boolean {
   const [root] = parseDocuments(text, minor);
   return root !== undefined && resolveAlias(root).kind === 'seq';
 }
@@ -245,7 +245,7 @@ class Migrator {
   #carryComments(source: string, removed: readonly Removed[], gone: ReadonlySet<FoundPair['pair']>): void {
     const carried = new Set<FoundPair['pair']>();
     for (const { documents, found } of removed) {
-      for (const pair of chainOf(found)) {
+      for (const pair of pairWithAncestors(found)) {
         if (!gone.has(pair) || carried.has(pair)) continue;
         carried.add(pair);
         const comment = leadingComment(source, pair);
@@ -254,7 +254,7 @@ class Migrator {
     }
     // Also keep comments from inside converted values, and commented-out fields, which would otherwise be lost.
     for (const { documents, found } of removed) {
-      for (const pair of chainOf(found).toReversed()) {
+      for (const pair of pairWithAncestors(found).toReversed()) {
         if (!gone.has(pair)) continue;
         for (const comment of innerComments(pair.value))
           if (!this.#added.some((document) => document.text(2).includes(`#${comment}`)))

@@ -2,7 +2,7 @@
 import { Document as YamlDocument, isMap, isNode, isScalar, YAMLMap } from 'yaml';
 import type { Document } from 'yaml';
 import type { Target, TargetField } from './rule.ts';
-import { isForPatches } from './whole-config.ts';
+import { isDeletionField } from './whole-config.ts';
 
 export class NewDocument {
   isPlaced = false;
@@ -44,7 +44,7 @@ export class NewDocument {
   }
 
   dropDeletions(): void {
-    this.fields.splice(0, Infinity, ...this.fields.filter((field) => !isForPatches(field)));
+    this.fields.splice(0, Infinity, ...this.fields.filter((field) => !isDeletionField(field)));
   }
 
   addComment(comment: string): void {

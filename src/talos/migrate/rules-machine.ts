@@ -52,7 +52,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
       'defaultRuntimeSeccompProfileEnabled',
     ),
     MANIFESTS_FOLDER,
-  ].map(unlessMounted),
+  ].map(skipIfExtraMounts),
   moved('1.14', 'machine.kubelet.credentialProviderConfig', 'KubeCredentialProviderConfig', 'configuration'),
   noticeRule(
     '1.14',
@@ -73,7 +73,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
 ];
 
 /** Skips the rule if `extraMounts` is set. That field requires deleting the KubeletConfig, which would lose the moved settings. */
-function unlessMounted(rule: MigrationRule): MigrationRule {
+function skipIfExtraMounts(rule: MigrationRule): MigrationRule {
   return {
     ...rule,
     apply(found) {

@@ -44,8 +44,8 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
     return document.toString({ lineWidth: 0, indent: indentOf(source), flowCollectionPadding: false });
   }
   const gone = withEmptiedParents(found);
-  const outermost = new Set(found.map((one) => chainOf(one).find((pair) => gone.has(pair)) ?? one.pair));
-  const removals = [...outermost].map((pair) => linesOf(source, pair));
+  const outermost = new Set(found.map((one) => pairWithAncestors(one).find((pair) => gone.has(pair)) ?? one.pair));
+  const removals = [...outermost].map((pair) => pairLineRange(source, pair));
   let text = source;
   for (const [start, end] of removals.toSorted(([left], [right]) => right - left))
     text = text.slice(0, start) + text.slice(end);
@@ -55,7 +55,7 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
 /** The given pairs, plus the parents that their removal leaves empty. */
 export function withEmptiedParents(found: readonly FoundPair[]): ReadonlySet<FoundPair['pair']> {
   const gone = new Set(found.map(({ pair }) => pair));
-  const chains = found.map(chainOf);
+  const chains = found.map(pairWithAncestors);
   for (let before = -1; before !== gone.size;) {
     before = gone.size;
     for (const holder of chains.flat()) {
@@ -66,7 +66,7 @@ export function withEmptiedParents(found: readonly FoundPair[]): ReadonlySet<Fou
 }
 
 /** The pair's ancestors, outermost first, followed by the pair itself. */
-export function chainOf({ pair, parents }: FoundPair): readonly FoundPair['pair'][] {
+export function pairWithAncestors({ pair, parents }: FoundPair): readonly FoundPair['pair'][] {
   const holders = parents
     .slice(1)
     .flatMap((map, index) => parents[index]?.items.filter((item) => item.value === map) ?? []);
@@ -91,7 +91,7 @@ function removeFromTree({ pair, parents }: FoundPair): void {
 }
 
 /** From the first comment line above the key to the end of the value's last line. */
-function linesOf(source: string, pair: FoundPair['pair']): readonly [start: number, end: number] {
+function pairLineRange(source: string, pair: FoundPair['pair']): readonly [start: number, end: number] {
   let start = source.lastIndexOf('\n', pair.key.range[0] - 1) + 1;
   const indent = source.slice(start, pair.key.range[0]);
   for (

@@ -51,6 +51,6 @@ function nodeRegistration(isOpen: boolean): Target {
 }
 
 /** True for a deletion, which is meaningless in a full config. */
-export function isForPatches({ value }: TargetField): boolean {
+export function isDeletionField({ value }: TargetField): boolean {
   return isDeletion(value);
 }

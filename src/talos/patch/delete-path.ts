@@ -145,11 +145,11 @@ function textOf(type: TypeRef, value: GoValue, context: DeleteContext): string |
 
 /** Talos crashes by calling `String()` on a nil pointer, if the type has that method. */
 function printedNil(type: TypeRef, context: DeleteContext): undefined {
-  if (type.kind === 'named' && canPrint(type.name, context)) throw crashed();
+  if (type.kind === 'named' && hasStringMethod(type.name, context)) throw crashed();
   return undefined;
 }
 
-function canPrint(typeName: string, context: DeleteContext): boolean {
+function hasStringMethod(typeName: string, context: DeleteContext): boolean {
   const shape = shapeNamed(typeName, context.table);
   const name = typeName.slice(typeName.indexOf('.') + 1);
   return (
@@ -172,7 +172,7 @@ function printed(type: TypeRef, value: GoValue, context: DeleteContext): string 
   if (type.kind !== 'named') return undefined;
   const shape = shapeNamed(type.name, context.table);
   const name = type.name.slice(type.name.indexOf('.') + 1);
-  if (!canPrint(type.name, context)) return undefined;
+  if (!hasStringMethod(type.name, context)) return undefined;
   if (name === 'URL' && value === null) throw crashed();
   if (name === 'PortRange') return typeof value === 'string' && value !== '' ? value : '0-0';
   const written = writeCustomType({ name: type.name, shape, minor: context.minor }, value);

@@ -4,7 +4,7 @@
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DocumentTable } from '../documents/tables.ts';
 import type { MergeMemo } from './merge-memo.ts';
-import type { QuietTypes } from './quiet-types.ts';
+import type { SkippableTypes } from './quiet-types.ts';
 import { PatchRefused } from './refusal.ts';
 
 export interface MergeContext {
@@ -12,7 +12,7 @@ export interface MergeContext {
   readonly table: DocumentTable;
   /** Keeps selectors and sizes that a patch omits, which Talos would drop. Used for the spec's patches. */
   readonly keepsSelectors: boolean;
-  readonly quiet: QuietTypes;
+  readonly quiet: SkippableTypes;
   /** Set only if no value can be lost, because a cached merge would not report the loss again. */
   readonly memo?: MergeMemo;
   /** Called for every value that Talos' rules lose although the patch does not mention it. */

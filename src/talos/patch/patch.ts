@@ -24,7 +24,7 @@ import { composePatch, joinPatches, loadPatch } from './load-patch.ts';
 import type { LoadedPatch } from './load-patch.ts';
 import { MergeMemo } from './merge-memo.ts';
 import type { MergeContext } from './merge-place.ts';
-import { QuietTypes } from './quiet-types.ts';
+import { SkippableTypes } from './quiet-types.ts';
 import { atStage, PatchRefused } from './refusal.ts';
 import { assembled, mergeParts } from './strategic.ts';
 import type { PatchedDocument, StrategicContext } from './strategic.ts';
@@ -166,7 +166,7 @@ function mergingFor({ minor, table }: ReadContext, options: PatcherOptions): Mer
     minor,
     table,
     keepsSelectors,
-    quiet: new QuietTypes(minor, table),
+    quiet: new SkippableTypes(minor, table),
     ...(keepsSelectors && options.shared !== undefined && { memo: new MergeMemo(options.shared) }),
   };
 }
@@ -194,7 +194,9 @@ class PatchRun {
       return { kind: 'text', text: atStage('apply', name, () => this.#applyJson(text, patch.operations)) };
     }
     const before = state.kind === 'text' ? this.read(state.text) : state.documents;
-    const documents = named(name, () => this.#assembled(before, mergeParts(before, patch.parts, this.#context)));
+    const documents = withPatchName(name, () =>
+      this.#assembled(before, mergeParts(before, patch.parts, this.#context)),
+    );
     for (const document of documents) {
       if (before.includes(document)) continue;
       const title = titleOf(document);
@@ -321,7 +323,7 @@ class PatchRun {
 }
 
 /** Prefixes an error with the patch's name, if there are several patches. */
-function named<Result>(name: string, step: () => Result): Result {
+function withPatchName<Result>(name: string, step: () => Result): Result {
   try {
     return step();
   } catch (error) {

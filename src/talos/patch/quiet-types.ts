@@ -9,7 +9,7 @@ import { shapeNamed } from '../values/read.ts';
 import { isKeyedList } from './merge-lists.ts';
 
 /** Caches its results, because merges ask about the same few types repeatedly. */
-export class QuietTypes {
+export class SkippableTypes {
   readonly #minor: TalosMinor;
   readonly #table: DocumentTable;
   readonly #known = new Map<string, boolean>();

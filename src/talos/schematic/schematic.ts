@@ -59,7 +59,7 @@ export const VANILLA_SCHEMATIC_ID = '376567988ad370138ad8b2698212367b8edcb69b5fd
 
 /** Id and canonical text of a schematic given as YAML or JSON text or as an object. Throws `invalid-input` where the factory refuses. */
 export function schematicId(schematic: string | Schematic): SchematicIdentity {
-  const tree = canonicalTree(typeof schematic === 'string' ? parseFilled(schematic) : nodeOf(schematic));
+  const tree = canonicalTree(typeof schematic === 'string' ? parseNonEmpty(schematic) : nodeOf(schematic));
   const canonical = emit(tree, factoryDialect('single'));
   const canonicalOlder = emit(tree, factoryDialect('double'));
   const identity = { id: sha256(canonical), canonical };
@@ -68,7 +68,7 @@ export function schematicId(schematic: string | Schematic): SchematicIdentity {
 
 /** Reads a schematic as strictly as the factory does: an unknown key is an error. `overlay.options` is carried as is. */
 export function parseSchematic(text: string): Schematic {
-  const root = parseFilled(text);
+  const root = parseNonEmpty(text);
   canonicalTree(root);
   const overlay = field(root, 'overlay');
   const customization = field(root, 'customization');
@@ -83,7 +83,7 @@ export function isSchematicId(text: string): boolean {
 }
 
 /** An empty or comment-only text is an error, as it is for the factory. */
-function parseFilled(text: string): SchematicNode {
+function parseNonEmpty(text: string): SchematicNode {
   const root = parseNode(text);
   if (root === undefined) throw refused('is empty');
   return root;

@@ -2,12 +2,12 @@
  * Validates a full machine config as the given Talos release does (`talosctl validate --strict`): load errors, invalid documents, and
  * conflicts between documents. The verdicts match Talos, but the messages are Ichor's.
  */
-import { isBeyondTables, tablesOf } from '../../catalog/versions.ts';
+import { isBeyondTables, releaseWithTables } from '../../catalog/versions.ts';
 import { decodeDocuments, decodeWritten, identityOf } from '../documents/decode.ts';
 import type { DecodedConfig } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
 import { positionAt } from '../documents/position.ts';
-import { patchOf } from '../documents/patch-releases.ts';
+import { patchNumber } from '../documents/patch-releases.ts';
 import { LEGACY_KIND } from '../values/document.ts';
 import type { Emittable } from '../yaml/emit.ts';
 import type { Field } from './field.ts';
@@ -55,7 +55,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
     .map((error): ConfigFinding => ({
       ...error,
       severity: 'warning',
-      message: `${error.message} (by the rules of Talos v${tablesOf(options.talos).patch}; the node decides)`,
+      message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node decides)`,
       isByOlderRules: true,
     }));
   return { load: [], errors: [], warnings: [...doubts, ...warnings], notices };
@@ -121,8 +121,8 @@ function contextInto(report: Report, options: ValidateOptions): RuleContext {
     });
   };
   return {
-    minor: tablesOf(options.talos).minor,
-    patch: patchOf(options.talos),
+    minor: releaseWithTables(options.talos).minor,
+    patch: patchNumber(options.talos),
     mode: options.mode,
     error: (field, message, clash) => note('error', field, message, clash),
     warning: (field, message) => note('warning', field, message),

@@ -5,9 +5,9 @@
 import { IchorError } from '../../base/errors.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isBeyondTables, tablesOf, type TalosMinor } from '../../catalog/versions.ts';
+import { isBeyondTables, releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
-import { documentTableOf, patchOf } from '../documents/patch-releases.ts';
+import { documentTableOf, patchNumber } from '../documents/patch-releases.ts';
 import type { DocumentTable, TypeShape } from '../documents/tables.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit } from '../yaml/emit.ts';
@@ -50,8 +50,8 @@ export type ConfigDocument = TypedDocument | UnknownDocument;
 
 /** The read context for a Talos version. */
 export function contextFor(talos: string): ReadContext {
-  const minor = tablesOf(talos).minor;
-  return { minor, table: documentTableOf(minor, patchOf(talos)), keepsUnknown: isBeyondTables(talos) };
+  const minor = releaseWithTables(talos).minor;
+  return { minor, table: documentTableOf(minor, patchNumber(talos)), keepsUnknown: isBeyondTables(talos) };
 }
 
 export function contextOfMinor(minor: TalosMinor): ReadContext {

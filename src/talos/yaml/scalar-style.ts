@@ -1,5 +1,5 @@
 /** Chooses a string's quoting style per dialect. Combines go-yaml's `stringv`, `analyzeScalar` and `selectScalarStyle`. */
-import { isOldYamlWord, resolvePlain } from './scalar.ts';
+import { needsYaml11Quoting, resolvePlain } from './scalar.ts';
 import type { YamlDialect } from './dialect.ts';
 
 export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal';
@@ -35,7 +35,7 @@ function wantedStyle(text: string, dialect: YamlDialect, isTagged: boolean): Sca
     return dialect.quotesBlankBlocks && !isTagged && !hasVisibleText(text) ? 'double' : 'literal';
   if (isTagged) return resolvePlain(text).kind === 'str' ? 'plain' : 'double';
   if (text === '<<') return dialect.quotesMergeWord ? dialect.oldWords : 'plain';
-  if (isOldYamlWord(text)) return dialect.oldWords;
+  if (needsYaml11Quoting(text)) return dialect.oldWords;
   return resolvePlain(text).kind === 'str' ? 'plain' : 'double';
 }
 

@@ -51,7 +51,7 @@ function floatOr(digits: string): Resolved {
  * True for strings that go-yaml reads as text but YAML 1.1 does not. rc.4 double-quotes them and rc.5 single-quotes them, which is the only
  * reason why a schematic id depends on the factory version.
  */
-export function isOldYamlWord(text: string): boolean {
+export function needsYaml11Quoting(text: string): boolean {
   const isOldBool = /^(?:y|Y|yes|Yes|YES|on|On|ON|n|N|no|No|NO|off|Off|OFF)$/.test(text);
   const isBase60 = /^[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?$/.test(text);
   return isOldBool || isBase60 || text === '<<';

@@ -5,7 +5,7 @@ import { removedResources } from '../../../src/catalog/kubernetes-apis.ts';
 import { drainNode } from '../../../src/kubernetes/drain/drain.ts';
 import { readLoad } from '../../../src/kubernetes/drain/load.ts';
 import { previewDrain } from '../../../src/kubernetes/drain/preview.ts';
-import { readWorkloadSnapshot, whyWorse } from '../../../src/kubernetes/gates/as-before.ts';
+import { readWorkloadSnapshot, describeRegression } from '../../../src/kubernetes/gates/as-before.ts';
 import type { KubernetesSession } from '../../../src/kubernetes/port.ts';
 import { observationOf } from '../../../src/observe/facts/kubernetes.ts';
 import { readRemovedObjects } from '../../../src/observe/observer/removed-objects.ts';
@@ -126,9 +126,9 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
 
       expect(performance.now() - startedAt).toBeGreaterThan(1_900);
       expect(await objects.list({ ...PODS, fieldSelector: 'spec.nodeName=slow' })).toEqual([]);
-      expect(whyWorse(before, await shape())).toBe('Deployment upgrade/queue (0 of 1 ready)');
+      expect(describeRegression(before, await shape())).toBe('Deployment upgrade/queue (0 of 1 ready)');
       await objects.merge({ ...NODES, name: 'slow' }, { spec: { unschedulable: null } });
-      await until(async () => whyWorse(before, await shape()) === undefined);
+      await until(async () => describeRegression(before, await shape()) === undefined);
     });
 
     test('a node that is lost is not Ready, and its drain ends with the pod that nobody stops', async () => {

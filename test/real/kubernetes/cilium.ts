@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { GitFiles } from '../../../src/addons/git/held-chart.ts';
 import { fetchRepository } from '../../../src/addons/git/repository.ts';
 import type { Recipe } from '../../../src/addons/recipe.ts';
-import { heldRecipe, recipesOf } from '../../../src/addons/recipes.ts';
+import { recipeFromGit, recipesOf } from '../../../src/addons/recipes.ts';
 import { objectText } from '../../../src/kubernetes/addons/manifests.ts';
 import { networkAgents } from '../../../src/kubernetes/addons/observe.ts';
 import type { KubernetesSession, LiveObject } from '../../../src/kubernetes/port.ts';
@@ -85,7 +85,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
         differences: [`version: ${VERSION} in Git, 1.0.0 in the cluster file`, 'the value `cluster.name`'],
         missing: [],
       });
-      expect(await installOn(session, heldRecipe(own, found.chart), sources)).toEqual(DONE);
+      expect(await installOn(session, recipeFromGit(own, found.chart), sources)).toEqual(DONE);
       const settings = await session.objects.get({
         apiVersion: 'v1',
         plural: 'configmaps',

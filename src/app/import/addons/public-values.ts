@@ -17,7 +17,7 @@ const SECRET_PARTS =
 const SECRET_NAMES =
   /(private|secret|access|api|cert)[-_]?key$|client[-_]?secret$|(^|\.)(auth|authorization|headers)$/i;
 /** Minimum length for a substring match. Shorter secrets would match by chance. */
-const SHORTEST_PART = 8;
+const MIN_SUBSTRING_LENGTH = 8;
 
 /** Returns undefined if nothing is left. */
 export function publicValues(
@@ -81,6 +81,6 @@ function isSecret(name: string, value: unknown, known: KnownSecrets): boolean {
       /\b(ca|tls|certificateSecret)\b.*\.key$/.test(name) ||
       holdsSecret(text.replace(/^--/, '')) ||
       /\b(Bearer|Basic) [\w+/]|\bbindPW: *\S|https:\/\/hooks\./.test(text) ||
-      known.texts.some((part) => text === part || (part.length >= SHORTEST_PART && text.includes(part))))
+      known.texts.some((part) => text === part || (part.length >= MIN_SUBSTRING_LENGTH && text.includes(part))))
   );
 }

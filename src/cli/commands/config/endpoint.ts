@@ -1,6 +1,6 @@
 /** Validates the Kubernetes API endpoint argument, in the form that `talosctl gen config` accepts. */
 import { IchorError } from '../../../base/errors.ts';
-import { tablesOf } from '../../../catalog/versions.ts';
+import { releaseWithTables } from '../../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../../../talos/values/go-url.ts';
 
 /** Throws unless the endpoint is `https://HOST[:PORT]`, which Talos' library does not check. Returns a warning if the port is missing. */
@@ -10,7 +10,7 @@ export function checkEndpoint(endpoint: string, talos: string): string | undefin
     const hasPort = /^([^:]+|\[.*\]):\d+$/.test(host);
     throw bad(endpoint, 'does not begin with https://', `https://${host}${hasPort ? '' : ':6443'}`);
   }
-  const url = parseGoUrl(endpoint, tablesOf(talos).minor);
+  const url = parseGoUrl(endpoint, releaseWithTables(talos).minor);
   const host = hostnameOf(url);
   if (host === '') throw bad(endpoint, 'names no host');
   const port = /:(\d+)$/.exec(url.host)?.[1];

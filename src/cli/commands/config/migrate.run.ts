@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { IchorError } from '../../../base/errors.ts';
-import { tablesOf } from '../../../catalog/versions.ts';
+import { releaseWithTables } from '../../../catalog/versions.ts';
 import { migrateConfig, type Migration } from '../../../talos/migrate/migrate.ts';
 import { createFile, replaceFile } from '../../../base/written-file.ts';
 import type { IchorContext } from '../../context.ts';
@@ -45,7 +45,7 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
 }
 
 function migrate(text: string, { from, to, links }: MigrateFlags, file: string): Migration {
-  const operations = tablesOf(from).minor === tablesOf(to).minor ? undefined : operationsIn(text);
+  const operations = releaseWithTables(from).minor === releaseWithTables(to).minor ? undefined : operationsIn(text);
   return operations === undefined
     ? migrateConfig(text, { from, to, links })
     : migrateOperations({ file, text, operations }, { from, to, links });

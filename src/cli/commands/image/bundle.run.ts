@@ -22,7 +22,7 @@ import { PUBLIC_FACTORY } from '../../../images/urls.ts';
 import { map, objects as list, text } from '../../../kubernetes/objects.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { askerOf } from '../../cluster/approval.ts';
+import { createYesNoPrompt } from '../../cluster/approval.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
@@ -46,7 +46,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   await provide(
     this,
     cluster,
-    { access: { fetch, confirmed: flags.confirm, ask: askerOf(this) }, wanted },
+    { access: { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this) }, wanted },
     this.signal,
   );
   const bundle = await exportBundle(

@@ -5,7 +5,7 @@ import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';
-import { askerOf } from '../../cluster/approval.ts';
+import { createYesNoPrompt } from '../../cluster/approval.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
 
 export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise<void> {
@@ -15,7 +15,7 @@ export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise
   const access = {
     fetch: fetchImages,
     confirmed: flags.confirm,
-    ask: askerOf(this),
+    ask: createYesNoPrompt(this),
     isSimulated: simulated !== undefined,
   };
   const wanted = nodes.flatMap((node) => [requiredInstaller(cluster, node), requiredMedia(cluster, node)]);

@@ -13,7 +13,7 @@ import {
 } from '../../../secrets/bundle-extract.ts';
 import {
   createBundle,
-  loadBundleThatExists,
+  loadRequiredBundle,
   type BundleProtection,
   type CreateBundleOptions,
 } from '../../../secrets/bundle-file.ts';
@@ -98,7 +98,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
   if (fromTerraform !== undefined) return bundleFromTerraform(await readInput(context, fromTerraform), fromTerraform);
   if (fromBundle !== undefined) {
     const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-    return (await loadBundleThatExists({ path: resolve(context.cwd, fromBundle), identities, exec })).bundle;
+    return (await loadRequiredBundle({ path: resolve(context.cwd, fromBundle), identities, exec })).bundle;
   }
   if (fromNode !== undefined) return wholeBundle(await readNodeConfig(context, fromNode, flags), fromNode);
   const file = fromControlplaneConfig ?? '';

@@ -5,7 +5,7 @@ import { IchorError, messageOf } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import { checkBundle } from '../../../secrets/bundle-check.ts';
-import { loadBundleThatExists } from '../../../secrets/bundle-file.ts';
+import { loadRequiredBundle } from '../../../secrets/bundle-file.ts';
 import { checkPlaintextSecrets, readTrackedFiles } from '../../../secrets/plaintext.ts';
 import { checkCreationRules } from '../../../secrets/sops/creation-rules.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
@@ -47,7 +47,7 @@ export async function runCheckSecrets(
 async function bundleFindings(context: IchorContext, file: string): Promise<readonly Finding[]> {
   if (basename(file) === '.sops.yaml') return checkCreationRules(await readInput(context, file), file);
   const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-  const { bundle, isEncrypted, warnings } = await loadBundleThatExists({
+  const { bundle, isEncrypted, warnings } = await loadRequiredBundle({
     path: resolve(context.cwd, file),
     env: context.env,
     exec,

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { namesOf, onNodes, planesOf } from '../../search.ts';
+import { namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdCannotJoin: Rule = {
   id: 'etcd-cannot-join',
@@ -14,8 +14,8 @@ export const etcdCannotJoin: Rule = {
   find: onNodes(
     (node, evidence) =>
       node.facts.etcd?.kind === 'none' &&
-      planesOf(evidence).some(({ facts }) => facts.etcd?.kind === 'member') && {
-        involves: namesOf(planesOf(evidence)),
+      controlPlaneEvidence(evidence).some(({ facts }) => facts.etcd?.kind === 'member') && {
+        involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: [`its etcd is ${node.facts.etcd.service}, and has no data`],
       },
   ),

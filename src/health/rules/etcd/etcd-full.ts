@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { hasAlarm, etcdSizeLines } from '../../facts.ts';
-import { onCluster, planesOf } from '../../search.ts';
+import { onCluster, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdFull: Rule = {
   id: 'etcd-full',
@@ -17,7 +17,9 @@ export const etcdFull: Rule = {
       hasAlarm(evidence, 'NOSPACE') && {
         evidence: [
           'etcd lists the alarm NOSPACE',
-          ...planesOf(evidence).flatMap((node) => etcdSizeLines(node).map((size) => `${node.name}: ${size}`)),
+          ...controlPlaneEvidence(evidence).flatMap((node) =>
+            etcdSizeLines(node).map((size) => `${node.name}: ${size}`),
+          ),
         ],
       },
   ),

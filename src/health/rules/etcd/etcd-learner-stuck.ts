@@ -1,6 +1,6 @@
 import { renderDuration } from '../../../base/duration.ts';
 import type { Rule } from '../../rule.ts';
-import { namesOf, onNodes, planesOf } from '../../search.ts';
+import { namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdLearnerStuck: Rule = {
   id: 'etcd-learner-stuck',
@@ -17,7 +17,7 @@ export const etcdLearnerStuck: Rule = {
     const waitedMs = (now ?? evidence.at) - (since ?? Infinity);
     return (
       waitedMs > 5 * 60_000 && {
-        involves: namesOf(planesOf(evidence)),
+        involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: [`a learner for ${renderDuration(waitedMs)}`],
       }
     );

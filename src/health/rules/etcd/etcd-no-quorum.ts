@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { namesOf, onCluster, planesOf } from '../../search.ts';
+import { namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdNoQuorum: Rule = {
   id: 'etcd-no-quorum',
@@ -14,9 +14,9 @@ export const etcdNoQuorum: Rule = {
   texts: { etcd: ['etcdserver: no leader'] },
   find: onCluster(
     (evidence) =>
-      !planesOf(evidence).some(({ facts }) => facts.etcd?.kind === 'member' && facts.etcd.healthy) && {
-        involves: namesOf(planesOf(evidence)),
-        evidence: planesOf(evidence).flatMap(({ name, problems = [] }) =>
+      !controlPlaneEvidence(evidence).some(({ facts }) => facts.etcd?.kind === 'member' && facts.etcd.healthy) && {
+        involves: namesOf(controlPlaneEvidence(evidence)),
+        evidence: controlPlaneEvidence(evidence).flatMap(({ name, problems = [] }) =>
           problems.some(({ kind }) => kind === 'etcd-majority') ? `${name}: its member has no leader` : [],
         ),
       },

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { isUp, namesOf, onCluster, planesOf, preferringRestore } from '../../search.ts';
+import { isUp, namesOf, onCluster, controlPlaneEvidence, preferringRestore } from '../../search.ts';
 
 export const etcdNotBootstrapped: Rule = {
   id: 'etcd-not-bootstrapped',
@@ -12,7 +12,7 @@ export const etcdNotBootstrapped: Rule = {
   texts: { talos: ['etcd is waiting to join the cluster'] },
   find: preferringRestore(
     onCluster((evidence) => {
-      const planes = planesOf(evidence);
+      const planes = controlPlaneEvidence(evidence);
       return (
         planes.some(isUp) &&
         planes.filter(isUp).every(({ facts }) => facts.etcd?.kind === 'none') && {

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { isUp, logOf, namesOf, nodeAt, onNodes, planesOf } from '../../search.ts';
+import { isUp, logOf, namesOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
@@ -14,10 +14,10 @@ export const etcdPeerAddress: Rule = {
     const logged = logOf(node, 'etcd').flatMap((line) => /dial tcp ([\d.]+):2380/.exec(line)?.[1] ?? []);
     const lost = [...new Set([...dialled, ...logged])].filter((ip) => nodeAt(evidence, ip) === undefined);
     return (
-      planesOf(evidence).every((plane) => isUp(plane) && plane.addresses !== undefined) &&
+      controlPlaneEvidence(evidence).every((plane) => isUp(plane) && plane.addresses !== undefined) &&
       !evidence.findings.some(({ rule }) => rule === 'etcd-member-unnamed') &&
       node.facts.etcd?.kind === 'silent' && {
-        involves: namesOf(planesOf(evidence)),
+        involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: lost.map((ip) => `etcd calls ${ip}:2380, and no control plane has that address`),
       }
     );

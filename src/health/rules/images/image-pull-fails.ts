@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastQuotedLines, onAnyNode, pullsOf } from '../../search.ts';
+import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
 
 export const imagePullFails: Rule = {
   id: 'image-pull-fails',
@@ -11,5 +11,5 @@ export const imagePullFails: Rule = {
   why: 'The node itself must reach the registry or its mirror, and the image must exist there.',
   remedy: "Check the image's name, `network.nameservers`, `network.gateway` and the mirrors.",
   texts: { talos: ['failed to pull image'] },
-  find: onAnyNode((node, evidence) => ({ evidence: lastQuotedLines(pullsOf(node, evidence)) })),
+  find: onAnyNode((node, evidence) => ({ evidence: lastQuotedLines(failedPulls(node, evidence)) })),
 };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastQuotedLines, onAnyNode, pullsOf } from '../../search.ts';
+import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
 
 export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
@@ -19,7 +19,7 @@ export const registryUnreachable: Rule = {
     ],
   },
   find: onAnyNode((node, evidence, matches) => {
-    const failed = lastQuotedLines(pullsOf(node, evidence).filter(matches), 1);
+    const failed = lastQuotedLines(failedPulls(node, evidence).filter(matches), 1);
     return (
       failed.length > 0 && {
         evidence: [...failed, ...(node.config?.mirrors ?? []).map((url) => `mirror in the config: ${url}`)],

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, namesOf, onNodes, planesOf } from '../../search.ts';
+import { crashesOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const apiServerCrashes: Rule = {
   id: 'api-server-crashes',
@@ -11,7 +11,7 @@ export const apiServerCrashes: Rule = {
   why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, also while the Kubernetes API is down.',
   find: onNodes((node, evidence) => ({
-    involves: node.facts.etcd?.kind === 'silent' ? namesOf(planesOf(evidence)) : [],
+    involves: node.facts.etcd?.kind === 'silent' ? namesOf(controlPlaneEvidence(evidence)) : [],
     evidence: crashesOf(node, /^kube-apiserver/),
   })),
 };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, namesOf, onCluster, onNodes, planesOf } from '../../search.ts';
+import { either, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
 
 export const apiServerDown: Rule = {
@@ -30,7 +30,7 @@ export const apiServerDown: Rule = {
         evidence.kubernetes === undefined && {
           message: 'The Kubernetes API does not answer',
           mayPass: evidence.unread.some(isTimeout),
-          involves: namesOf(planesOf(evidence)),
+          involves: namesOf(controlPlaneEvidence(evidence)),
           remedy: 'Wait two minutes after a start. `ichor logs` shows the log of kube-apiserver on each control plane.',
           evidence: evidence.unread.filter((line) => line.startsWith('Kubernetes: ')),
         },

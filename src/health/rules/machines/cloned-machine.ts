@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { onNodes, twinsOf } from '../../search.ts';
+import { onNodes, nodesWithSameValue } from '../../search.ts';
 
 export const clonedMachine: Rule = {
   id: 'cloned-machine',
@@ -12,7 +12,7 @@ export const clonedMachine: Rule = {
   find: onNodes((node, evidence) => ({
     evidence: node.isContainer
       ? []
-      : twinsOf(node, evidence, ({ facts }) => facts.identity?.uuid).map(
+      : nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.uuid).map(
           (twin) => `same UUID as ${twin}: ${node.facts.identity?.uuid}`,
         ),
   })),

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { onNodes, twinsOf } from '../../search.ts';
+import { onNodes, nodesWithSameValue } from '../../search.ts';
 
 export const duplicateHostname: Rule = {
   id: 'duplicate-hostname',
@@ -9,8 +9,8 @@ export const duplicateHostname: Rule = {
   why: 'Their kubelets write to one Node, which then flips between them.',
   remedy: 'Remove the patch or DHCP option that sets the hostname, and run `ichor apply`.',
   find: onNodes((node, evidence) => ({
-    involves: twinsOf(node, evidence, ({ facts }) => facts.identity?.hostname),
-    evidence: twinsOf(node, evidence, ({ facts }) => facts.identity?.hostname).map(
+    involves: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname),
+    evidence: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname).map(
       (twin) => `same hostname as ${twin}: ${node.facts.identity?.hostname}`,
     ),
   })),

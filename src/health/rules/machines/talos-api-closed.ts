@@ -1,6 +1,6 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
 import type { Rule } from '../../rule.ts';
-import { namesOf, onAnyNode, planesOf } from '../../search.ts';
+import { namesOf, onAnyNode, controlPlaneEvidence } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
 
 export const talosApiClosed: Rule = {
@@ -18,7 +18,7 @@ export const talosApiClosed: Rule = {
       node.reached.kind === 'unreachable' && {
         ...asUnreachable(node, evidence),
         evidence: (node.reached.ports ?? []).filter(({ state }) => state === 'refused').map(describePort),
-        involves: node.isControlPlane ? [] : namesOf(planesOf(evidence)),
+        involves: node.isControlPlane ? [] : namesOf(controlPlaneEvidence(evidence)),
       },
   ),
 };

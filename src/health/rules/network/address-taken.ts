@@ -1,4 +1,4 @@
-import { ipsOf, logOf, nodeAt, onNodes, planesOf } from '../../search.ts';
+import { ipsOf, logOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
 import type { Evidence, NodeEvidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -41,7 +41,8 @@ function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: Eviden
     ([other, its]) => other !== ip && its === mac && nodeAt(evidence, other) !== undefined,
   );
   if (isProxied) return false;
-  if (ip === evidence.vip) return planesOf(evidence).every(({ links }) => links?.every((link) => link.mac !== mac));
+  if (ip === evidence.vip)
+    return controlPlaneEvidence(evidence).every(({ links }) => links?.every((link) => link.mac !== mac));
   return (
     viewer.stuckConnections?.some(({ peer }) => peer === ip) === true ||
     ['etcd', 'kubelet'].some((log) => logOf(viewer, log).some((line) => line.includes(`dial tcp ${ip}:`)))

@@ -1,5 +1,5 @@
 import type { Rule, Detection } from '../../rule.ts';
-import { namesOf, nodeAt, onCluster, planesOf } from '../../search.ts';
+import { namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { ClientFailure } from '../../condition.ts';
 
 const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
@@ -48,7 +48,7 @@ export const endpointDown: Rule = {
       severity: isVip || (failure !== 'silent' && failure !== 'unresolved') ? 'error' : 'warning',
       fails: isVip ? 'run' : 'status',
       mayPass: isVip,
-      involves: namesOf(planesOf(evidence)),
+      involves: namesOf(controlPlaneEvidence(evidence)),
       evidence: [
         message,
         ...(isTaken ? [`${holder.name} has the VIP, and its API server answers at its own address`] : []),

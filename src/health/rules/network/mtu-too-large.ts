@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { blockedTo, isLossy } from '../../facts.ts';
+import { blockedInboundPorts, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
 
 /** The smallest MTU that IPv6 allows, less the headers. */
@@ -24,7 +24,7 @@ export const mtuTooLarge: Rule = {
         other === undefined ||
         other === node ||
         isLossy(node, other, evidence) ||
-        blockedTo(other, evidence).length + blockedTo(node, evidence).length > 0;
+        blockedInboundPorts(other, evidence).length + blockedInboundPorts(node, evidence).length > 0;
       return isOpen && unsentBytes > FULL_PACKET && retransmits >= 3 && !isBlocked ? other.name : [];
     });
     const own = node.addresses?.find(({ address }) => address.startsWith(`${node.wanted.address}/`))?.linkName ?? '';

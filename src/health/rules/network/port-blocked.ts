@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { blockedTo, describeService } from '../../facts.ts';
+import { blockedInboundPorts, describeService } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
 import { nodeNames } from '../../../base/node-names.ts';
 
@@ -14,7 +14,7 @@ export const portBlocked: Rule = {
     "Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of the file.",
   texts: { other: ['dial tcp …:2380: i/o timeout'] },
   find: onNodes((node, evidence) => {
-    const blocked = blockedTo(node, evidence);
+    const blocked = blockedInboundPorts(node, evidence);
     const ports = [...new Set(blocked.map(({ port }) => port))].toSorted((left, right) => left - right);
     return {
       message: `${nodeNames([...new Set(blocked.map(({ from }) => from))])} cannot connect to port ${ports.map(describeService).join(', ')}`,

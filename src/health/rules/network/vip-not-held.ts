@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { vipHolders } from '../../facts.ts';
-import { isUp, namesOf, onCluster, planesOf } from '../../search.ts';
+import { isUp, namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 
 export const vipNotHeld: Rule = {
@@ -17,10 +17,10 @@ export const vipNotHeld: Rule = {
   find: onCluster(
     (evidence) =>
       evidence.vip !== undefined &&
-      planesOf(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
+      controlPlaneEvidence(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
       vipHolders(evidence).length === 0 && {
         ...(isConfigured(evidence) && { mayPass: true, fails: 'run' }),
-        involves: namesOf(planesOf(evidence)),
+        involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: [`no node that answers has the address ${evidence.vip}`],
       },
   ),

@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
 import { serviceNamed } from '../../object-facts.ts';
-import { ipsOf, namesOf, nodeAt, onCluster, planesOf } from '../../search.ts';
+import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
 export const apiAdvertisedWrongly: Rule = {
@@ -14,7 +14,7 @@ export const apiAdvertisedWrongly: Rule = {
   remedy: "Remove `advertise-address` from the API server's `extraArgs`, and run `ichor apply`.",
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
-    const unlisted = planesOf(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));
+    const unlisted = controlPlaneEvidence(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));
     // Ignore public addresses, which may reach a node through NAT.
     const foreign = ready.filter(
       (ip) =>

@@ -1,5 +1,5 @@
 import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
-import { namesOf, planesOf } from '../../search.ts';
+import { namesOf, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
 export const controllerIdle: Rule = {
@@ -26,7 +26,12 @@ export const controllerIdle: Rule = {
           .map(({ object, ageMs }) => `${object} has waited ${seconds(ageMs)} for it`),
       ];
       return lines.length > 0 && isControlPlaneSettled(evidence)
-        ? { subject, message: `${subject} does no work`, involves: namesOf(planesOf(evidence)), evidence: lines }
+        ? {
+            subject,
+            message: `${subject} does no work`,
+            involves: namesOf(controlPlaneEvidence(evidence)),
+            evidence: lines,
+          }
         : [];
     }),
 };

@@ -1,4 +1,4 @@
-import { DNS_SERVICE, nodesBehind, serviceNamed, whyUnserved } from '../../object-facts.ts';
+import { DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -19,7 +19,7 @@ export const dnsServiceBroken: Rule = {
     return {
       involves: nodesBehind(evidence, DNS_SERVICE),
       evidence: [
-        whyUnserved(evidence, DNS_SERVICE) ?? [],
+        whyNoEndpoint(evidence, DNS_SERVICE) ?? [],
         udp === undefined ? 'it has no port 53/UDP' : [],
         udp?.isDeclared === false ? `its target port is ${udp.target}, which its pods do not have` : [],
       ].flat(),

@@ -5,7 +5,8 @@ import type { Rule } from '../../rule.ts';
 const NOT_CREATED =
   /^(ContainerCreating|CreateContainer(Config)?Error|RunContainerError|StartError|InvalidImageName|ErrImageNeverPull)$/;
 /** A pod that is merely pulling its image often has these events from its first seconds. */
-const PASSING = /nodes are available|no nodes available|failed to sync \w+ cache|not registered|network is not ready/;
+const TRANSIENT_EVENT =
+  /nodes are available|no nodes available|failed to sync \w+ cache|not registered|network is not ready/;
 /** Static pods have their own rules. */
 const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-/;
 
@@ -39,7 +40,7 @@ export const podStuck: Rule = {
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');
     // An application's volume may take a minute to move to another node.
     return isStuck &&
-      messages.some((line) => !PASSING.test(line)) &&
+      messages.some((line) => !TRANSIENT_EVENT.test(line)) &&
       unreadyMs > (isSystem(name) ? OVERDUE_MS : STARTING_MS) &&
       !STATIC_POD.test(name)
       ? [whyTroubled(pod)]

@@ -1,4 +1,4 @@
-import { DNS_SERVICE, nodesBehind, whyUnserved } from '../../object-facts.ts';
+import { DNS_SERVICE, nodesBehind, whyNoEndpoint } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
 
 export const serviceWithoutEndpoints: Rule = {
@@ -16,7 +16,7 @@ export const serviceWithoutEndpoints: Rule = {
       // Monitoring charts add headless Services for components that a cluster may not have.
       const isChecked =
         name.startsWith('kube-system/') && name !== DNS_SERVICE && clusterIps.length > 0 && selector !== '';
-      const why = isChecked ? whyUnserved(evidence, name) : undefined;
+      const why = isChecked ? whyNoEndpoint(evidence, name) : undefined;
       return why === undefined ? [] : { involves: nodesBehind(evidence, name), evidence: [why] };
     }),
 };

@@ -1,6 +1,6 @@
 import { quoted } from '../../../observe/symptoms/problem.ts';
 import { SETTLING_MS } from '../../object-facts.ts';
-import { namesOf, nodeNamed, planesOf } from '../../search.ts';
+import { namesOf, nodeNamed, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
 const FAILURE =
@@ -42,7 +42,7 @@ export const systemPodErrors: Rule = {
       // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.
       return {
         node,
-        involves: namesOf(planesOf(evidence)),
+        involves: namesOf(controlPlaneEvidence(evidence)),
         severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
         evidence: [`pod ${pod}: ${quoted(last.text)}`],
       };

@@ -1,4 +1,4 @@
-import { nodesBehind, refusalText, serviceNamed, whyUnserved } from '../../object-facts.ts';
+import { nodesBehind, refusalText, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -15,7 +15,7 @@ export const webhookDown: Rule = {
   texts: { apiserver: ['failed calling webhook'] },
   find: onCluster((evidence, matches) => {
     const { webhooks = [], refusals = [] } = evidence.kubernetes ?? {};
-    const down = webhooks.filter(({ service }) => whyUnserved(evidence, service) !== undefined);
+    const down = webhooks.filter(({ service }) => whyNoEndpoint(evidence, service) !== undefined);
     const starting = webhooks.filter(
       ({ service }) =>
         serviceNamed(evidence, service)?.isStarting === true && serviceNamed(evidence, service)?.ready.length === 0,
@@ -27,7 +27,7 @@ export const webhookDown: Rule = {
       involves: down.flatMap(({ service }) => nodesBehind(evidence, service)),
       evidence: [
         ...down.map(
-          ({ name, configuration, service }) => `${name} of ${configuration}: ${whyUnserved(evidence, service)}`,
+          ({ name, configuration, service }) => `${name} of ${configuration}: ${whyNoEndpoint(evidence, service)}`,
         ),
         ...failures.map(({ message }) => refusalText(message)),
       ],

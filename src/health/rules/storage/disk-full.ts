@@ -1,5 +1,5 @@
 import { binarySize } from '../../../base/byte-size.ts';
-import { EVICTION_LINE_PERCENT } from '../../../catalog/image-space.ts';
+import { EVICTION_THRESHOLD_PERCENT } from '../../../catalog/image-space.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
@@ -14,7 +14,7 @@ export const diskFull: Rule = {
   find: onNodes(({ mounts = [], facts }) => {
     const isPressed = facts.kubernetesNode?.hasDiskPressure === true;
     const full = mounts.filter(
-      ({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * (1 - Number(EVICTION_LINE_PERCENT) / 100),
+      ({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * (1 - Number(EVICTION_THRESHOLD_PERCENT) / 100),
     );
     return {
       severity:

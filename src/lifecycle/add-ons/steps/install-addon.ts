@@ -2,16 +2,16 @@
  * Installs an add-on from the cluster file, or waits for an installed one. The step is done only when the add-on works: for a CNI, its agent
  * is ready on every node and no Node waits for a network.
  */
-import { heldRecipe } from '../../../addons/recipes.ts';
+import { recipeFromGit } from '../../../addons/recipes.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { foreignText } from '../../../kubernetes/addons/apply.ts';
 import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
-import { featureGate, runsAlready } from '../feature-gate.ts';
+import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
 import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
-import { isNetwork, otherProduct, runningFor } from '../running-product.ts';
+import { isNetwork, findProductConflict, runningProductsFor } from '../running-product.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
@@ -91,9 +91,9 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const title = step.args.title;
   if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
   if (platform?.kind !== 'read') return pending(`the objects of ${title} (${platform?.why ?? 'not read'})`);
-  const other = otherProduct(step, platform.value);
+  const other = findProductConflict(step, platform.value);
   if (other !== undefined) return { kind: 'failed', code: 'refused', ...other };
-  const agent = runningFor(step, platform.value).find(({ product }) => product === step.args.product);
+  const agent = runningProductsFor(step, platform.value).find(({ product }) => product === step.args.product);
   const state = addonState(step.args.addon, observation);
   const { installed, foreign } = state;
   const waits = kubernetes.value.nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
@@ -144,7 +144,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const own = wantedRecipes(cluster, observation).find(({ name }) => name === args.addon);
   const inGit = args.digest.startsWith(FROM_GIT) ? await context.cniInGit?.(signal) : undefined;
   const held = inGit?.kind === 'held' ? inGit.chart : undefined;
-  const recipe = own === undefined || held === undefined ? own : heldRecipe(own, held);
+  const recipe = own === undefined || held === undefined ? own : recipeFromGit(own, held);
   const session = context.kubernetes?.();
   if (session === undefined || addons === undefined || recipe === undefined)
     return { kind: 'retry', why: 'the Kubernetes API to answer' };
@@ -159,7 +159,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     throw new IchorError('refused', `${recipe.title} would find no link to work on: in its values ${missing}`, {
       hint: 'Name a link that every node has, or a pattern. The add-on was not applied.',
     });
-  const obstacle = await featureGate(recipe.name, context);
+  const obstacle = await findUnmetPrerequisite(recipe.name, context);
   if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
     report('it runs already, installed by somebody else, and is left as it is');

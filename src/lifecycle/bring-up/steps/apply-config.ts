@@ -29,7 +29,7 @@ import { checkLinks } from '../../network/index.ts';
 import { installLosses, installsToDisk } from '../../volumes/index.ts';
 import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
-import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -104,7 +104,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
             node?.reached.hint ??
               'The config may have changed the address of the node: `ichor discover` lists what answers on the network.',
           )
-        : awaitReturn(name, node, monotonicTime(observation), step.impact !== 'live');
+        : pendingReturn(name, node, monotonicTime(observation), step.impact !== 'live');
   }
 }
 
@@ -121,7 +121,7 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   const reached = node?.reached;
   if (reached?.kind === 'maintenance') return GO;
   if (accepted > 0)
-    return { ...awaitReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
+    return { ...pendingReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
   // An earlier run may have configured the machine already.
   const { why, hint } = reached?.kind === 'unreachable' ? reached : {};
   return {

@@ -31,7 +31,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
     case 'none':
       return judgeAbsent(step, etcd.value, observation);
     case 'silent':
-      return pending(`etcd on ${step.node} to answer (${etcd.value.why})`, majorityHint(observation));
+      return pending(`etcd on ${step.node} to answer (${etcd.value.why})`, quorumHint(observation));
     case 'member':
       if (etcd.value.self.learner) return judgeLearner(step, etcd.value, observation);
       if (!etcd.value.healthy) return pending(`etcd on ${step.node} to become healthy`);
@@ -56,10 +56,10 @@ function judgeAbsent(step: NodeStep, etcd: EtcdOfKind<'none'>, observation: Obse
       `etcd on ${step.node} to join, after ${learner.hostname || 'the member that joins now'}: etcd takes one new member at a time`,
     );
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
-  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, majorityHint(observation));
+  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, quorumHint(observation));
 }
 
-function majorityHint({ nodes }: Observation): string | undefined {
+function quorumHint({ nodes }: Observation): string | undefined {
   if (nodes.some(isVoter) || !nodes.some(hasEtcd)) return undefined;
   return 'etcd has no quorum, so no node can join. If the missing members are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 }

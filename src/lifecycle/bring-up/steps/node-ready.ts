@@ -1,8 +1,8 @@
 /** Waits until both Talos and Kubernetes report the node as ready. With `cni: none`, a Node that lacks only a CNI counts as joined. */
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
-import { earlierCluster, earlierClusterText } from '../../../observe/facts/node-state.ts';
+import { previousClusterJoinTime, earlierClusterText } from '../../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
-import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-parts.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import type { NodeStep } from '../../core/step/step.ts';
@@ -20,7 +20,7 @@ export const nodeReady = defineStep<ReadyStep>({
   deadlineMs: 20 * 60_000,
   traits: ({ args }) => ({
     milestone: 'joins',
-    needsComponents: ['kubelet', ...(args.cni === 'none' ? [] : STATIC_PARTS)],
+    needsComponents: ['kubelet', ...(args.cni === 'none' ? [] : STATIC_POD_COMPONENTS)],
   }),
   describe: (step) =>
     step.args.cni === 'none' ? `wait until ${step.node} is registered` : `wait until ${step.node} is Ready`,
@@ -33,7 +33,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   const kubernetes = node.facts.kubernetesNode;
   if (kubernetes.kind === 'unread') return pending(`the Node ${step.node} (${kubernetes.why})`);
   // The planner missed this kubelet of an earlier cluster because the node or the API was unreachable.
-  if (kubernetes.value === null && earlierCluster(node) !== undefined)
+  if (kubernetes.value === null && previousClusterJoinTime(node) !== undefined)
     return step.args.role === 'worker'
       ? { kind: 'replan', why: earlierClusterText(node) }
       : pending(

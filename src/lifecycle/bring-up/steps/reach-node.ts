@@ -12,7 +12,7 @@ import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { defineStep, done, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
-import { awaitFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { pendingFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
 export const reachNode = defineStep<NodeStep>({
   kind: 'reach-node',
@@ -40,7 +40,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
     case 'mistaken':
       return failOnWrongMachine(step.node, reached);
     default:
-      return awaitFirstAnswer(step.node, observed, monotonicTime(observation));
+      return pendingFirstAnswer(step.node, observed, monotonicTime(observation));
   }
 }
 

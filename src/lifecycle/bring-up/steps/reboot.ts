@@ -3,7 +3,7 @@
  * the machine would join the old cluster or none.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { earlierCluster, earlierClusterText } from '../../../observe/facts/node-state.ts';
+import { previousClusterJoinTime, earlierClusterText } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { rebootNode } from '../../core/step/node-power.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
@@ -37,7 +37,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
     return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
-  if (earlierCluster(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);
+  if (previousClusterJoinTime(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);
   const joined = nodeReady.judge(step, observation);
   return joined.kind === 'done' ? done(`${rebootText(node, before)}; ${joined.evidence}`) : joined;
 }
@@ -58,6 +58,6 @@ function admit(step: RebootStep, observation: Observation): Admission {
   // Kubelets that can register by themselves have done so when the first Node is there.
   if (!kubernetes.value.nodes.some(({ ready, waitsForCni }) => ready || waitsForCni))
     return wait('the first Node of the new cluster');
-  if (earlierCluster(node) === undefined) return wait(`${step.node} to register by itself`);
+  if (previousClusterJoinTime(node) === undefined) return wait(`${step.node} to register by itself`);
   return GO;
 }

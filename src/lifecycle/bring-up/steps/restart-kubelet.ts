@@ -3,7 +3,7 @@
  * A kubelet registers only when it starts. Its pods keep running.
  */
 import { changeNode } from '../../core/step/change-node.ts';
-import { earlierCluster } from '../../../observe/facts/node-state.ts';
+import { previousClusterJoinTime } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
@@ -31,7 +31,7 @@ export const restartKubelet = defineStep<RestartStep>({
 /** Excludes a kubelet of an earlier cluster. That node is rebooted instead, which also stops the old pods. */
 export function hasLostNode(node: NodeObservation): boolean {
   const isMissing = valueOf(node.facts.kubernetesNode) === null;
-  return isMissing && valueOf(node.facts.kubelet)?.hasLostNode === true && earlierCluster(node) === undefined;
+  return isMissing && valueOf(node.facts.kubelet)?.hasLostNode === true && previousClusterJoinTime(node) === undefined;
 }
 
 export function planKubeletRestarts(draft: Draft): void {

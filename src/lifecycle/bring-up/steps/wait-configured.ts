@@ -9,7 +9,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
-import { awaitReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import { resolveDiskSelector } from '../../../images/disks/selector.ts';
@@ -51,7 +51,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
     };
   }
   if (node?.reached.kind !== 'secure')
-    return awaitReturn(step.node, node, monotonicTime(observation), step.args.installs !== false);
+    return pendingReturn(step.node, node, monotonicTime(observation), step.args.installs !== false);
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage (${whyUnread(node.facts.stage)})`);
   const pull = install?.pull === undefined ? '' : ` (pulling its installer: ${install.pull})`;

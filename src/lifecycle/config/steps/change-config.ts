@@ -5,9 +5,9 @@
 import { IchorError } from '../../../base/errors.ts';
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { wantedForm } from '../../../observe/facts/config.ts';
-import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
-import { STATIC_PARTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-parts.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
 import { groupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
@@ -31,7 +31,7 @@ import { whyNoTimeServer } from '../../../observe/probes/network-tests.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { readOne } from '../../../talos-api/resources/kind.ts';
 import { timeStatusKind } from '../../../talos-api/resources/time.ts';
-import { reporterOf } from '../../../talos/change-effects.ts';
+import { confirmingComponent } from '../../../talos/change-effects.ts';
 import { configValues } from '../../../talos/config-values.ts';
 import { effectiveConfig } from '../../../talos/effective/effective-config.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
@@ -43,8 +43,8 @@ import { nodeImageDrift } from '../image-drift.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
 import { factDigests, planned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { awaitReadBacks } from '../../core/step/read-backs.ts';
-import { isRepair, mayRepair, takesChanges } from '../../core/step/repairs.ts';
+import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
+import { isRepair, mayRepair, acceptsConfigChanges } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
 import {
@@ -61,7 +61,7 @@ import {
   type Judgement,
 } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
-import { offersManifests } from './sync-manifests.ts';
+import { requestManifestSyncConsent } from './sync-manifests.ts';
 
 type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -134,8 +134,8 @@ export function planConfigChanges(draft: Draft): void {
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
-    if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
-    const differences = changesWithoutReboot(observed, () => offersManifests(draft)).filter(
+    if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
+    const differences = changesWithoutReboot(observed, () => requestManifestSyncConsent(draft)).filter(
       (difference) =>
         (unrest === undefined ||
           mayRepair(observed, difference) ||
@@ -169,14 +169,16 @@ interface PendingChange {
 
 function planNode(draft: Draft, { node, observed, differences, after }: PendingChange): void {
   const restarts = restartedBy(differences, node, observed);
-  const unreported = differences.filter((one) => one.effect?.kind !== 'restart' && reporterOf(one) === undefined);
+  const unreported = differences.filter(
+    (one) => one.effect?.kind !== 'restart' && confirmingComponent(one) === undefined,
+  );
   changeConfig.add(draft, {
     node: node.name,
     args: {
       changes: differences.map(shownChange),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
-      ...(differences.some((one) => reporterOf(one) === 'node') && { writesNode: true }),
+      ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' && differences.some(affectsTalosManifests) && { changesManifests: true }),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
@@ -198,7 +200,7 @@ function shownChange(difference: ConfigDifference): string {
 /** The differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
 function changesWithoutReboot(observed: NodeObservation, takesManifests: () => boolean): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
-  if (config === undefined || !takesChanges(observed)) return [];
+  if (config === undefined || !acceptsConfigChanges(observed)) return [];
   return config.differences.filter(
     (difference) =>
       (isSendable(difference, config) && appliesWithoutReboot(difference)) ||
@@ -240,7 +242,7 @@ function restartedBy(
 }
 
 /** Components that restart when the config is rewritten for Talos 1.14, since the new documents give them different arguments and files. */
-const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_PARTS];
+const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_POD_COMPONENTS];
 
 function isRewritten({ facts }: NodeObservation): boolean {
   return valueOf(facts.config)?.isRewritten === true;
@@ -282,11 +284,11 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const kubernetes = valueOf(node.facts.kubernetesNode);
   if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
     return pending(`Node ${name} to be Ready`);
-  return awaitNodeKeys(step, node) ?? awaitReadBacks(node, before) ?? judgement;
+  return checkNodeKeysWritten(step, node) ?? checkSettingsInEffect(node, before) ?? judgement;
 }
 
 /** Talos writes labels, annotations and taints in one request, so one rejected key blocks them all. */
-function awaitNodeKeys(step: ChangeStep, { node, facts }: NodeObservation): Judgement | undefined {
+function checkNodeKeysWritten(step: ChangeStep, { node, facts }: NodeObservation): Judgement | undefined {
   const unwritten = (valueOf(facts.nodeDrift) ?? []).filter(({ kind }) => kind === 'unwritten');
   if (step.args.writesNode !== true || unwritten.length === 0) return undefined;
   return {
@@ -321,7 +323,7 @@ function isSysctlOf(step: ChangeStep, part: string): boolean {
 function admit(step: ChangeStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
-  if (!takesChanges(node)) return wait(`${step.node} to be running`);
+  if (!acceptsConfigChanges(node)) return wait(`${step.node} to be running`);
   return GO;
 }
 

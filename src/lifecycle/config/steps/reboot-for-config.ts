@@ -3,7 +3,7 @@
  * whatever the node is doing.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
@@ -18,7 +18,7 @@ import { readStoredMachineConfig } from '../../../talos-api/resources/machine-co
 import { configValues } from '../../../talos/config-values.ts';
 import { effectiveConfig } from '../../../talos/effective/effective-config.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { rebootCleared, sendPower } from '../../core/step/node-power.ts';
+import { drainAndReboot, sendPower } from '../../core/step/node-power.ts';
 import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
@@ -28,12 +28,12 @@ import { changeText, isSendable } from '../config-differences.ts';
 import { configOf, factDigests, offerConsent, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyNode,
+  checkNodeHealthy,
   cameUpWithoutConfig,
   recoveryArguments,
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
-import { isRepair, mayRepair, takesChanges, takesWrites } from '../../core/step/repairs.ts';
+import { isRepair, mayRepair, acceptsConfigChanges, clusterAcceptsWrites } from '../../core/step/repairs.ts';
 import {
   defineStep,
   done,
@@ -80,7 +80,7 @@ export function planConfigReboots(draft: Draft): void {
   for (const node of cluster.nodes) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
-    if (whyNotChanged(cluster, observation, node.name) !== undefined) continue;
+    if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
     // The upgrade's reboot applies these changes.
     if (wasPlanned(draft, `upgrade/${node.name}`)) continue;
     const differences = changesWithReboot(observed).filter(
@@ -88,11 +88,12 @@ export function planConfigReboots(draft: Draft): void {
     );
     const mends = differences.some((difference) => mayRepair(observed, difference));
     const isDue = mends || (differences.length > 0 && whyNotUp(cluster, observation) === undefined);
-    if (isDue && offersReboot(draft, node.name, differences)) planNode(draft, { node, observed, differences, mends });
+    if (isDue && requestRebootConsent(draft, node.name, differences))
+      planNode(draft, { node, observed, differences, mends });
   }
 }
 
-export function offersReboot(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
+export function requestRebootConsent(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
   const changes = differences.map((one) => changeText(one).replace(` = ${SECRET}`, '').replace(` (${SECRET})`, ''));
   return offerConsent(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
 }
@@ -114,7 +115,7 @@ function planNode(draft: Draft, { node, observed, differences, mends }: PendingR
         peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
       }),
       ...recoveryArguments(draft.input.cluster, node, observed),
-      ...(mends && { mends, wasVoter: isVoter(observed), drain: takesWrites(draft.input.observation) }),
+      ...(mends && { mends, wasVoter: isVoter(observed), drain: clusterAcceptsWrites(draft.input.observation) }),
     },
     because: 'its running config differs from the file, and only a reboot applies it',
     impact: 'reboot',
@@ -128,7 +129,7 @@ function planNode(draft: Draft, { node, observed, differences, mends }: PendingR
 /** Differences between the file and the running config that only a boot can apply. */
 export function changesWithReboot(observed: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
-  if (config === undefined || !takesChanges(observed)) return [];
+  if (config === undefined || !acceptsConfigChanges(observed)) return [];
   return config.differences.filter(
     (difference) => difference.effect?.kind === 'reboot' && isSendable(difference, config),
   );
@@ -141,7 +142,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   if (node?.reached.kind !== 'secure')
     return pending(`${name} to answer again`, 'The console of the machine shows the progress.');
   const stage = valueOf(node.facts.stage);
-  if (isRepair(step) ? !takesChanges(node) : stage?.stage !== 'running')
+  if (isRepair(step) ? !acceptsConfigChanges(node) : stage?.stage !== 'running')
     return pending(`${name} to finish ${stage?.stage ?? 'booting'}`);
   const { config } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
@@ -157,7 +158,7 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
         }
       : due(`${name} to reboot with its new config`);
   const missing =
-    (isRepair(step) ? awaitVote(step, node) : awaitHealthyNode(step, node)) ?? awaitPeerAddress(step, node);
+    (isRepair(step) ? checkIsVoter(step, node) : checkNodeHealthy(step, node)) ?? checkPeerAddress(step, node);
   if (missing !== undefined) return missing;
   return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
 }
@@ -166,13 +167,13 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
  * A repair waits only for the node to be a voter again, since full health may depend on repairing other nodes. The next control plane reboots
  * only after that.
  */
-function awaitVote(step: RebootStep, node: NodeObservation): Judgement | undefined {
+function checkIsVoter(step: RebootStep, node: NodeObservation): Judgement | undefined {
   if (step.args.wasVoter !== true || isVoter(node)) return undefined;
   return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
 }
 
 /** Waits for etcd to learn the new peer address; until then the other members dial the old one. */
-function awaitPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
+function checkPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
   const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
   if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
   const isKnown = etcd.self.peerUrls.some((url) => passesSubnetFilter(hostOfUrl(url) ?? '', subnets));
@@ -182,7 +183,7 @@ function awaitPeerAddress(step: RebootStep, { node, facts }: NodeObservation): J
 export function admit(step: NodeStep<RecoveryArguments>, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
-  if (isRepair(step) ? !takesChanges(node) : valueOf(node.facts.stage)?.stage !== 'running')
+  if (isRepair(step) ? !acceptsConfigChanges(node) : valueOf(node.facts.stage)?.stage !== 'running')
     return wait(`${step.node} to be running`);
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which is needed to detect the reboot`);
@@ -191,7 +192,7 @@ export function admit(step: NodeStep<RecoveryArguments>, observation: Observatio
 
 async function run(step: RebootStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   await storeForBoot(step, context, node);
-  return step.args.drain === false ? sendPower(node, context, { kind: 'reboot' }) : rebootCleared(node, context);
+  return step.args.drain === false ? sendPower(node, context, { kind: 'reboot' }) : drainAndReboot(node, context);
 }
 
 /** Stages the running config plus the step's changes for the next boot. */

@@ -16,7 +16,7 @@ import { requestConsent, type Draft } from '../../core/step/draft.ts';
 
 type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
 
-export function offersManifests(draft: Draft): boolean {
+export function requestManifestSyncConsent(draft: Draft): boolean {
   const loss = 'objects that Talos has put into the cluster are overwritten from its manifests';
   return requestConsent(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
 }

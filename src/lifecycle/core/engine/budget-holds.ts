@@ -1,6 +1,6 @@
 /** Suspends disruption budgets, and pauses their GitOps sync, from the first drain that needs it until the last such node is back. */
 import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
-import { budgetOf, guards } from '../../../kubernetes/drain/budgets.ts';
+import { budgetOf, budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
 import { placedPod } from '../../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/drain/suspend.ts';
 import type { NamespacedName, ObjectServer } from '../../../kubernetes/port.ts';
@@ -38,7 +38,7 @@ export class BudgetHolds {
           fieldSelector: `spec.nodeName=${node}`,
         };
         const pods = (await objects.list(query, { signal })).map(placedPod);
-        if (!pods.some((pod) => guards(budgetOf(budget), pod))) continue;
+        if (!pods.some((pod) => budgetSelectsPod(budgetOf(budget), pod))) continue;
         // Record the node before the calls, since a response may be lost.
         this.#nodes.add(node);
         taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));

@@ -8,7 +8,11 @@ import { sleep, withDeadline } from '../../../base/system.ts';
 import { cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../../kubernetes/drain/drain.ts';
 import { barrierText } from '../../../kubernetes/drain/taints.ts';
-import { readWorkloadSnapshot, whyWorse, type WorkloadSnapshot } from '../../../kubernetes/gates/as-before.ts';
+import {
+  readWorkloadSnapshot,
+  describeRegression,
+  type WorkloadSnapshot,
+} from '../../../kubernetes/gates/as-before.ts';
 import { noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
@@ -36,7 +40,7 @@ export interface ClearingParts extends Pick<Engine, 'clock' | 'tools' | 'observe
 }
 
 /** How long a stopped or failed run keeps trying to uncordon the node. */
-const LAST_ATTEMPTS_MS = 20_000;
+const UNCORDON_RETRY_MS = 20_000;
 const PAUSE_MS = 1_000;
 
 export class NodeClearing {
@@ -91,7 +95,8 @@ export class NodeClearing {
     if (this.#before === undefined || registered === undefined || session === undefined) return undefined;
     try {
       const shape = await readWorkloadSnapshot(session, { node: registered.name, before: this.#before, signal });
-      const worse = lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? whyWorse(this.#before, shape);
+      const worse =
+        lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? describeRegression(this.#before, shape);
       const open = worse ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
@@ -188,7 +193,7 @@ export class NodeClearing {
   async #uncordonAnyway(isOff: boolean): Promise<void> {
     const { clock, observer, report } = this.#parts;
     if (this.#cordoned === undefined) return;
-    const deadline = withDeadline(clock, LAST_ATTEMPTS_MS);
+    const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
     try {
       while ((await this.restore(isOff, signal)) !== undefined) {

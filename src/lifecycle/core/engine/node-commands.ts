@@ -14,7 +14,7 @@ interface CommandParts extends Pick<Engine, 'clock' | 'tools' | 'observer'> {
 }
 
 /** A run that is stopped, or that has failed, gives the `after` commands this long. */
-const LAST_COMMANDS_MS = 30_000;
+const AFTER_COMMANDS_TIMEOUT_MS = 30_000;
 
 export class NodeCommands {
   readonly #parts: CommandParts;
@@ -66,7 +66,7 @@ export class NodeCommands {
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#parts;
     if (!mayBeDown && this.#registeredAs !== undefined) {
-      const deadline = withDeadline(clock, LAST_COMMANDS_MS);
+      const deadline = withDeadline(clock, AFTER_COMMANDS_TIMEOUT_MS);
       // A failure leaves the gate due, which is reported below.
       await this.finish(this.#registeredAs, deadline.signal).catch(() => undefined);
       deadline.dispose();

@@ -16,7 +16,7 @@ import { settingIdsIn, type ConfigDifference } from '../../../observe/machine-co
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
-import { historyOf, isUnasked, readRecord, recordedName } from '../../../observe/observer/former-settings.ts';
+import { settingProvenance, isUnasked, readRecord, recordedName } from '../../../observe/observer/former-settings.ts';
 import { noteSentSettings, readSentSettings, sentMark } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 
@@ -34,7 +34,7 @@ export interface RecordParts {
 /** Errors are ignored: without the record, settings deleted from the file are reported instead of removed. */
 export async function recordApplied(parts: RecordParts, observation: Observation, signal: AbortSignal): Promise<void> {
   if (parts.notes !== undefined)
-    await noteSentSettings(parts.notes, marksOfFile(parts, observation), parts.stage === 'done');
+    await noteSentSettings(parts.notes, desiredSettingMarks(parts, observation), parts.stage === 'done');
   const session = parts.observer.kubernetes.session();
   if (session === undefined) return;
   try {
@@ -57,7 +57,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const gone = left.filter(({ change }) => change === 'removed');
       const stored = (config.unwantedStored ?? []).filter(hasPlace);
       // With `--prune` the observation sets no `wasFound`, so read that from the record.
-      const history = historyOf(seen, before);
+      const history = settingProvenance(seen, before);
       const isKnown = before?.applied.has(recordedName(seen, before)) === true;
       const isSent = (one: { readonly place: string }): boolean => sent.has(sentMark(node, markOfPlace(one)));
       const going = [...gone, ...stored].filter(
@@ -84,7 +84,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
 }
 
 /** The marks of the file's settings for all nodes. An unconfigured node uses the config that it will get. */
-function marksOfFile({ rendered, digest }: RecordParts, { nodes }: Observation): readonly string[] {
+function desiredSettingMarks({ rendered, digest }: RecordParts, { nodes }: Observation): readonly string[] {
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
     if (wanted === undefined) return [];

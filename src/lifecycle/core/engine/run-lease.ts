@@ -9,7 +9,7 @@ import type { LeaseAttempt, LeaseLock } from '../../../kubernetes/lease-lock.ts'
 import { etcdAlarms } from '../../../observe/facts/node-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
-import { isRepair, takesWrites } from '../step/repairs.ts';
+import { isRepair, clusterAcceptsWrites } from '../step/repairs.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
@@ -87,7 +87,7 @@ export class RunLease {
   /** Called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
     const { clock, lock } = this.#parts;
-    if (!this.#isWanted || lock.latest?.kind === 'held' || !takesWrites(observation)) return;
+    if (!this.#isWanted || lock.latest?.kind === 'held' || !clusterAcceptsWrites(observation)) return;
     const now = monotonic(clock);
     if (this.#retry === undefined || now - this.#retry.at >= PAUSE_MS)
       this.#retry = { at: now, attempt: this.#take(signal) };

@@ -28,7 +28,7 @@ export interface StatusOptions extends Partial<Pick<AssessParts, 'findRun' | 're
 
 export const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
 /** A run counts as ended this long after its Lease has expired: the clocks of two computers may differ a little. */
-const LEASE_PATIENCE_MS = 60_000;
+const LEASE_CLOCK_SKEW_MS = 60_000;
 /** How long `status` rechecks transient faults. For example, a released VIP moves within seconds. */
 const STATUS_PATIENCE_MS = 10_000;
 
@@ -86,7 +86,7 @@ export class StatusReader {
       .catch(() => undefined);
     signal.throwIfAborted();
     if (held === undefined || held.holder === '') return undefined;
-    const hasExpired = this.#parts.clock.now() - held.renewedAt > held.durationMs + LEASE_PATIENCE_MS;
+    const hasExpired = this.#parts.clock.now() - held.renewedAt > held.durationMs + LEASE_CLOCK_SKEW_MS;
     return wasKilledOn(this.#parts.owner.host, held.holder) || hasExpired ? undefined : held.holder;
   }
 

@@ -11,7 +11,7 @@ import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { WantedImage } from '../../../images/drift.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { monotonic, sleep, type Clock } from '../../../base/system.ts';
-import { NO_MAJORITY } from '../../../observe/facts/etcd.ts';
+import { NO_QUORUM_FACT } from '../../../observe/facts/etcd.ts';
 import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
 import { readOnce } from '../../../observe/observer/cached-session.ts';
@@ -95,7 +95,7 @@ async function healthInput(parts: VerifyParts, signal: AbortSignal): Promise<Hea
   const leaderless = await Promise.all(planes.map(({ session }) => lacksLeader(session, signal)));
   const answer =
     planes.length > 0 && leaderless.every(Boolean)
-      ? NO_MAJORITY
+      ? NO_QUORUM_FACT
       : await observer.kubernetes.read(
           planes.map(({ address }) => address),
           signal,

@@ -9,7 +9,7 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { factsUnread } from '../../../observe/observer/node-facts.ts';
 import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
-import { absentPlanes } from './absent-nodes.ts';
+import { absentControlPlanes } from './absent-nodes.ts';
 
 const cluster = smallCluster({ controlPlanes: 3, workers: 0 });
 const NOW = Date.UTC(2026, 0, 1);
@@ -76,8 +76,8 @@ test.each<readonly [string, Seen, string | undefined]>([
   ['cordoned, nobody knows since when', { node: { schedulable: false } }, 'cp-2 is cordoned, so'],
   ['it is cordoned for good', { node: { schedulable: false, cordonedAt: NOW - 86_400_000 } }, undefined],
 ])('another control plane: %s', (_, seen, why) => {
-  const absent = absentPlanes(cluster, seeing(seen), 'cp-1');
+  const absent = absentControlPlanes(cluster, seeing(seen), 'cp-1');
 
   expect(absent.map((node) => node.why)).toEqual(why === undefined ? [] : [expect.stringContaining(why)]);
-  expect(absentPlanes(cluster, seeing(seen), 'cp-2')).toEqual([]);
+  expect(absentControlPlanes(cluster, seeing(seen), 'cp-2')).toEqual([]);
 });

@@ -22,7 +22,7 @@ export interface AbsentNode {
 }
 
 /** The unavailable control planes other than `spared`. An unobserved node counts as available. */
-export function absentPlanes(cluster: Fleet, observation: Observation, spared: string): readonly AbsentNode[] {
+export function absentControlPlanes(cluster: Fleet, observation: Observation, spared: string): readonly AbsentNode[] {
   return controlPlanes(cluster).flatMap(({ name }) => {
     const absent =
       name === spared || isSuccessor(name, cluster, observation) ? undefined : absentPlane(name, observation);

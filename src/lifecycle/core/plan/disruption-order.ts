@@ -73,7 +73,7 @@ function orderGroup(
 }
 
 /** Finds pairs of disruptive steps on different control planes that could run concurrently. */
-export function unorderedPlanes(
+export function unorderedControlPlanes(
   steps: readonly Step[],
   disruptive: readonly Step[],
 ): readonly (readonly [Step, Step])[] {

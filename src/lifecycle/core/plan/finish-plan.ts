@@ -28,12 +28,14 @@ export function planOf({ input, steps, differences, findings, consents }: Draft,
 /** A digest that is equal for plans made from the same spec and secrets. */
 function specDigest(input: Pick<PlanInput, 'cluster' | 'rendered' | 'digest'>): string {
   return input.digest(
-    canonicalJson(input.cluster.nodes.map((node) => [node.name, lastingConfig(input.rendered.get(node.name))])),
+    canonicalJson(
+      input.cluster.nodes.map((node) => [node.name, withoutShortLivedSecrets(input.rendered.get(node.name))]),
+    ),
   );
 }
 
 /** Masks short-lived secrets, so that regenerating them does not change the digest. */
-function lastingConfig(wanted: WantedConfig | undefined): string {
+function withoutShortLivedSecrets(wanted: WantedConfig | undefined): string {
   let config = wanted?.config ?? '';
   for (const value of wanted?.ephemeral ?? []) config = config.replaceAll(value, '<ephemeral>');
   return config;

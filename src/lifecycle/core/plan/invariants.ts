@@ -22,8 +22,8 @@ import {
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { absentPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
-import { unorderedPlanes } from './disruption-order.ts';
+import { absentControlPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
+import { unorderedControlPlanes } from './disruption-order.ts';
 import { downgradeConsents } from './downgrades.ts';
 
 export interface Violation {
@@ -116,7 +116,7 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   const disruptive = steps.filter(
     (step) => step.node !== undefined && planes.has(step.node) && countsTowardDisruptionLimit(step, input.observation),
   );
-  return unorderedPlanes(steps, disruptive).map(([left, right]) => ({
+  return unorderedControlPlanes(steps, disruptive).map(([left, right]) => ({
     invariant: 'control-planes-together',
     step: right.id,
     message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time: control planes go one after another`,
@@ -316,9 +316,10 @@ function planeLimitViolations(
   const name = step.node ?? '';
   // Let a broken control plane be repaired at once, or several broken by the same setting would deadlock.
   const isBroken =
-    etcdAlarms(observation).length > 0 || absentPlanes(cluster, observation, '').some((plane) => plane.name === name);
+    etcdAlarms(observation).length > 0 ||
+    absentControlPlanes(cluster, observation, '').some((plane) => plane.name === name);
   const servesNothing = isRepair(step) && isBroken;
-  const absent = servesNothing ? [] : absentPlanes(cluster, observation, name);
+  const absent = servesNothing ? [] : absentControlPlanes(cluster, observation, name);
   const [first] = absent;
   if (first === undefined && inDisruption.length === 0) return [];
   const why =

@@ -1,5 +1,5 @@
 /** Verifies the file of a restore right before the first wipe. This run may have written it, or it may have changed while a person read the plan. */
-import { requireWhole } from '../../../backup/database-file.ts';
+import { requireIntactDatabase } from '../../../backup/database-file.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
 import { definePrecaution } from './precaution.ts';
@@ -11,7 +11,7 @@ export const verifyBackup = definePrecaution<ClusterStep<{ path: string; revisio
   outcome: () => NO_OUTCOME,
   async run({ args }, { snapshot }) {
     if (snapshot === undefined) throw new IchorError('internal', 'no saved database was given');
-    const { revision } = await requireWhole(snapshot);
+    const { revision } = await requireIntactDatabase(snapshot);
     if (revision === (args.revision ?? revision)) return `${args.path} is intact`;
     throw new IchorError('world-moved', `${args.path} has changed since the plan was made`, {
       hint: 'Nothing was changed. Run this again.',

@@ -1,6 +1,6 @@
 /** Predicts problems with a plan's drains, so that they are reported before anything is disrupted. */
 import { messageOf } from '../../../base/errors.ts';
-import { guards } from '../../../kubernetes/drain/budgets.ts';
+import { budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
 import {
@@ -172,7 +172,7 @@ const NAMED = 5;
 function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets }: ClusterLoad): readonly Finding[] {
   const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
   if (leaving.length === 0) return [];
-  const broken = budgets.filter((budget) => leaving.some((pod) => guards(budget, pod))).map(podName);
+  const broken = budgets.filter((budget) => leaving.some((pod) => budgetSelectsPod(budget, pod))).map(podName);
   const named = leaving.slice(0, NAMED).map(podName).join(', ');
   const more = leaving.length > NAMED ? ` and ${leaving.length - NAMED} more` : '';
   const kept = broken.length === 0 ? '' : `. Budgets are not kept: ${broken.join(', ')}`;

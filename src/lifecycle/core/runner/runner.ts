@@ -72,7 +72,7 @@ async function runRounds(session: Session): Promise<Ending> {
   let [rounds, idle, stages] = [0, 0, 0];
   const most = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
   while (rounds < most + stages && idle < MAX_IDLE_ROUNDS) {
-    const reading = await readWithOffers(session);
+    const reading = await planWithOptionalConsents(session);
     const { plan, input } = reading;
     progress.plan = plan;
     // Allow an extra round for each stage of the upgrade path.
@@ -114,7 +114,7 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
 }
 
 /** An optional consent changes the plan: the user sees the plan without it, answers, and then approves the plan with it. */
-async function readWithOffers(session: Session): Promise<Reading> {
+async function planWithOptionalConsents(session: Session): Promise<Reading> {
   const { parts, operation, request, signal } = session;
   for (;;) {
     const reading = await readOperation(parts, operation, signal);

@@ -1,7 +1,7 @@
 /** Conditions under which steps may act on a node. */
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../../spec/model.ts';
-import { takesChanges } from './repairs.ts';
+import { acceptsConfigChanges } from './repairs.ts';
 import { GO, wait, type Admission } from './step-kind.ts';
 import type { NodeStep } from './step.ts';
 
@@ -19,9 +19,11 @@ export function whenRunning({ node }: NodeStep, observation: Observation): Admis
 export function whenIdle({ node }: NodeStep, observation: Observation): Admission {
   const seen = nodeIn(observation, node);
   if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);
-  return takesChanges(seen) ? GO : wait(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'what it does'}`);
+  return acceptsConfigChanges(seen)
+    ? GO
+    : wait(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'what it does'}`);
 }
 
-export function isOnlyPlane(cluster: Cluster, { role }: NodeSpec): boolean {
+export function isOnlyControlPlane(cluster: Cluster, { role }: NodeSpec): boolean {
   return role === 'controlplane' && controlPlanes(cluster).length === 1;
 }

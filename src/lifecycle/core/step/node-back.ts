@@ -17,7 +17,7 @@ export interface ExpectedNodeState {
 }
 
 /** Returns undefined once the node has recovered. */
-export function awaitRecovery(node: NodeObservation, place: ExpectedNodeState): Judgement | undefined {
+export function checkRecovered(node: NodeObservation, place: ExpectedNodeState): Judgement | undefined {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
   if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
@@ -39,7 +39,7 @@ export function awaitRecovery(node: NodeObservation, place: ExpectedNodeState): 
 
 export type RecoveryArguments = { role: NodeSpec['role']; cni: string; cordoned: boolean };
 
-/** The facts that a step remembers about a healthy node before it disrupts it: `awaitHealthyNode` reads them. */
+/** The facts that a step remembers about a healthy node before it disrupts it: `checkNodeHealthy` reads them. */
 export function recoveryArguments(
   { network }: Pick<Cluster, 'network'>,
   { role }: Pick<NodeSpec, 'role'>,
@@ -56,8 +56,8 @@ export function recoveryArguments(
 }
 
 /** Returns undefined once the node is fully healthy for its role. */
-export function awaitHealthyNode({ args }: Step<RecoveryArguments>, node: NodeObservation): Judgement | undefined {
-  return awaitRecovery(node, {
+export function checkNodeHealthy({ args }: Step<RecoveryArguments>, node: NodeObservation): Judgement | undefined {
+  return checkRecovered(node, {
     isVoter: args.role === 'controlplane',
     isReady: true,
     mayWaitForCni: args.cni === 'none',

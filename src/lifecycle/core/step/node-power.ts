@@ -66,11 +66,11 @@ function byHand(task: ManualTask, instruction: string): ActionOutcome {
 }
 
 export function rebootNode(step: NodeStep, context: StepContext): Promise<ActionOutcome> {
-  return changeNode(step, context, (node) => rebootCleared(node, context), { goesAway: true });
+  return changeNode(step, context, (node) => drainAndReboot(node, context), { goesAway: true });
 }
 
 /** Drains the node, then reboots it. */
-export async function rebootCleared(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
+export async function drainAndReboot(node: OpenNode, context: StepContext): Promise<ActionOutcome> {
   const clearing = await context.clearNode();
   return clearing.kind === 'retry' ? clearing : sendPower(node, context, { kind: 'reboot' });
 }

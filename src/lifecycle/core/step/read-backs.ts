@@ -4,7 +4,7 @@ import { describeIneffective } from '../../../observe/read-back/compare.ts';
 import type { Judgement } from './step-kind.ts';
 
 /** Waits for the step's settings to take effect, ignoring settings that were ineffective before the call. */
-export function awaitReadBacks(
+export function checkSettingsInEffect(
   { node, facts }: NodeObservation,
   before: Observation | undefined,
 ): Judgement | undefined {

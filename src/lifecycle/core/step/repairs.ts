@@ -10,7 +10,7 @@ import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 
 /** True if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services cannot start. */
-export function takesChanges({ facts }: NodeObservation): boolean {
+export function acceptsConfigChanges({ facts }: NodeObservation): boolean {
   return ['running', 'booting'].includes(valueOf(facts.stage)?.stage ?? '');
 }
 
@@ -32,6 +32,6 @@ export function isRepair(step: Step): boolean {
 }
 
 /** True if Kubernetes accepts writes, which cordons, evictions and the Lease need. */
-export function takesWrites(observation: Observation): boolean {
+export function clusterAcceptsWrites(observation: Observation): boolean {
   return observation.kubernetes.kind === 'read' && etcdAlarms(observation).length === 0;
 }

@@ -1,7 +1,11 @@
 /** Changes a running node's config. The config is read and sent over the same connection, after a dry run on the node. */
 import { IchorError } from '../../../base/errors.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
-import { isInTryMode, readActiveMachineConfig, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
+import {
+  isInTryMode,
+  readActiveMachineConfig,
+  readActiveAndStoredConfigs,
+} from '../../../talos-api/resources/machine-config.ts';
 import type { OpenNode } from './change-node.ts';
 
 /** The returned config holds the cluster's keys, so it must never leave the calling action. */
@@ -38,7 +42,7 @@ export async function refuseDuringTry(
   { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
   refused = 'nothing else may be sent to it',
 ): Promise<void> {
-  const held = await readHeldConfigs(session, options);
+  const held = await readActiveAndStoredConfigs(session, options);
   if (held === undefined || !isInTryMode(held)) return;
   throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
     hint: "The node goes back to its old config by itself, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
@@ -65,7 +69,7 @@ export const TRY_MS = 3 * 60_000;
 export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {
   try {
     await session.applyConfiguration({ config, mode: 'try', dryRun: true }, options);
-    const held = await readHeldConfigs(session, options);
+    const held = await readActiveAndStoredConfigs(session, options);
     // Reapply the active config first: a freshly booted node reports no persistent config, which other runs need to detect try mode.
     if (held !== undefined && held.persistent === undefined)
       await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);

@@ -6,12 +6,12 @@ import type { NodeMachines } from '../../../providers/proxmox/machines.ts';
 import type { Cluster, RebootMode } from '../../../spec/model.ts';
 import type { DatabaseFile, StoredDatabase } from '../../../backup/database-file.ts';
 import type { Clock } from '../../../base/system.ts';
-import type { Reach } from '../../../observe/discovery/node-sessions.ts';
+import type { NodeSessions } from '../../../observe/discovery/node-sessions.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Digest } from '../../../observe/machine-config/digest.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { Confirmed } from '../consent/consent.ts';
-import type { PowerOf } from '../../../providers/power/machines.ts';
+import type { PowerLookup } from '../../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 
@@ -35,7 +35,7 @@ export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
-  readonly reach: Pick<Reach, 'reach' | 'release' | 'portState' | 'machines'>;
+  readonly reach: Pick<NodeSessions, 'reach' | 'release' | 'portState' | 'machines'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;
@@ -45,7 +45,7 @@ export interface StepTools {
   /** Set for a new cluster. Resolves when `rendered` has all secrets. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
-  readonly powerOf?: PowerOf | undefined;
+  readonly powerOf?: PowerLookup | undefined;
   /** Returns a session with the API server that answered last; undefined while none answers. */
   readonly kubernetes?: () => KubernetesSession | undefined;
   /** A new connection to an API server; the caller closes it. */

@@ -11,7 +11,7 @@ import { withReleasedVip } from '../../../observe/machine-config/release-vip.ts'
 import { controlPlanes } from '../../../spec/model.ts';
 import { hasKubeVip } from '../../../spec/vip.ts';
 import { readAll } from '../../../talos-api/resources/kind.ts';
-import { isInTryMode, readHeldConfigs } from '../../../talos-api/resources/machine-config.ts';
+import { isInTryMode, readActiveAndStoredConfigs } from '../../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../../talos-api/resources/network.ts';
 import { deleteKubeVipPod } from '../../config/index.ts';
 import { whenRunning } from '../../core/step/admissions.ts';
@@ -70,7 +70,7 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
       api.close();
     }
   }
-  const held = await readHeldConfigs(node.session, node.options);
+  const held = await readActiveAndStoredConfigs(node.session, node.options);
   if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
   if (isInTryMode(held))
     throw new IchorError('refused', `${owner} is trying another config`, {

@@ -12,7 +12,7 @@ import {
   isImageOf,
   kubernetesImages,
   withImage,
-  type ImagePart,
+  type ImageComponent,
 } from '../../../observe/machine-config/kubernetes-images.ts';
 import { sendPlannedChanges } from '../../config/index.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
@@ -24,7 +24,7 @@ import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 
 type PartStep = NodeStep<{
-  part: ImagePart;
+  part: ImageComponent;
   from: string;
   version: string;
   image: string;

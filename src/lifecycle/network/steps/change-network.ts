@@ -4,7 +4,7 @@
  * affect the network.
  */
 import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../../observe/facts/config-trial.ts';
-import { whyNotChanged, whyNotDisrupted } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyDisruptionMustWait } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
@@ -13,12 +13,12 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges } from '../../config/index.ts';
-import { isOnlyPlane } from '../../core/step/admissions.ts';
+import { isOnlyControlPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import { awaitHealthyNode, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
+import { checkNodeHealthy, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { isRepair, mayRepair } from '../../core/step/repairs.ts';
 import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
@@ -66,14 +66,14 @@ export function planNetworkChanges(draft: Draft): void {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
-    const isFree = whyNotDisrupted(cluster, observation, node.name) === undefined;
+    const isFree = whyDisruptionMustWait(cluster, observation, node.name) === undefined;
     const mayTry = (): boolean =>
-      !isOnlyPlane(cluster, node) || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
+      !isOnlyControlPlane(cluster, node) || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
         (mayRepair(observed, difference)
-          ? whyNotChanged(cluster, observation, node.name) === undefined
+          ? whyChangeMustWait(cluster, observation, node.name) === undefined
           : isFree && mayTry()),
     );
     const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
@@ -146,7 +146,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
       ? revertedFailure(name, subjectOf(step))
       : due(`${name} to take ${left.map(changeText).join(', ')}`);
   if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} is no longer in try mode` };
-  const missing = isRepair(step) ? undefined : awaitHealthyNode(step, node);
+  const missing = isRepair(step) ? undefined : checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
   return done(
@@ -170,7 +170,7 @@ export function admit(step: NodeStep<RecoveryArguments>, observation: Observatio
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to finish trying another config`);
   if (isRepair(step)) return GO;
-  const missing = awaitHealthyNode(step, node);
+  const missing = checkNodeHealthy(step, node);
   if (missing?.kind === 'pending') return wait(missing.waitingFor);
   return admitWithVoters(step, observation);
 }

@@ -3,14 +3,14 @@
  * because the CNI and other host-network pods keep the address that they started with.
  */
 import { IchorError } from '../../../base/errors.ts';
-import { noteFormerPlace } from '../../../kubernetes/moved-node.ts';
+import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
 import { hasChangedConfig, triesConfig } from '../../../observe/facts/config-trial.ts';
-import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
 import {
   addressesOf,
   formerAddress,
   movesOf,
-  platformHolding,
+  platformAddressSource,
   SUBNETS,
   type NodeMove,
 } from '../../../observe/facts/node-moves.ts';
@@ -23,12 +23,12 @@ import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, planned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyNode,
+  checkNodeHealthy,
   cameUpWithoutConfig,
   recoveryArguments,
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
-import { rebootCleared } from '../../core/step/node-power.ts';
+import { drainAndReboot } from '../../core/step/node-power.ts';
 import { TRY_MS } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
@@ -83,7 +83,7 @@ export function planMoves(draft: Draft): void {
     const loss = `${name} moves from ${move.from} to ${move.to ?? FROM_DHCP}, with a drain and a reboot`;
     const mayBegin =
       !move.isBegun &&
-      whyNotChanged(cluster, observation, name) === undefined &&
+      whyChangeMustWait(cluster, observation, name) === undefined &&
       offerConsent(draft, 'move', name, loss);
     if (draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
     planMove(draft, move, last);
@@ -145,7 +145,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) return hasChangedConfig(node, before) ? revertedFailure(name) : due(`${name} to move to ${to}`);
-  const missing = awaitHealthyNode(step, node);
+  const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   const hasAddress = addressesOf(node)?.includes(to) === true;
   if (trial.value.isTried)
@@ -154,10 +154,10 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
     return places.size > 0
       ? pending(`${name} to have the address ${to}`)
       : { kind: 'replan', why: `${name} is back at its old address` };
-  const holder = platformHolding(node, step.args.from);
+  const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it also has from ${holder}`);
   if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
-  return awaitKnown(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
+  return checkAddressRegistered(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
 }
 
 /** The node's DHCP address: its Kubernetes InternalIP if it holds that, or else the address at which it answers. */
@@ -168,7 +168,7 @@ function leasedAddress(node: NodeObservation | undefined): string | undefined {
 }
 
 /** Returns undefined once Kubernetes and etcd have the node's new address. */
-function awaitKnown({ node, facts }: NodeObservation, to: string): Judgement | undefined {
+function checkAddressRegistered({ node, facts }: NodeObservation, to: string): Judgement | undefined {
   const registered = valueOf(facts.kubernetesNode);
   if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to know ${node} at ${to}`);
   const etcd = valueOf(facts.etcd);
@@ -196,26 +196,27 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       : addressesOf(seen)?.includes(to) !== true;
   if (isAhead) {
     return tryNetwork(step, context, node, async () => {
-      if (to !== '') await refuseTaken(to, context);
+      if (to !== '') await refuseAddressInUse(to, context);
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
       // If an earlier move was not followed by a reboot, the pods still use the address from before that move.
       const address = formerAddress(seen) ?? step.args.from;
-      await noteFormerPlace(objects, name, { address, bootId }, { signal: context.signal });
+      await recordPreviousAddress(objects, name, { address, bootId }, { signal: context.signal });
       return undefined;
     });
   }
-  if (platformHolding(seen, step.args.from) !== undefined) return dropPlatformAddress(step.args, seen, node, context);
+  if (platformAddressSource(seen, step.args.from) !== undefined)
+    return dropPlatformAddress(step.args, seen, node, context);
   if (formerAddress(seen) === undefined) {
-    await noteFormerPlace(objects, name, undefined, { signal: context.signal });
+    await recordPreviousAddress(objects, name, undefined, { signal: context.signal });
     context.expireNodes?.();
     return { kind: 'accepted' };
   }
-  return rebootCleared(node, context);
+  return drainAndReboot(node, context);
 }
 
 /** Refuses an address that is in use. A refused connection also proves that a machine has it. */
-async function refuseTaken(address: string, { reach, signal }: StepContext): Promise<void> {
+async function refuseAddressInUse(address: string, { reach, signal }: StepContext): Promise<void> {
   const state = await reach.portState(address, TALOS_API_PORT, signal);
   if (state !== 'open' && state !== 'refused') return;
   throw new IchorError('refused', `another machine has the address ${address}`, {

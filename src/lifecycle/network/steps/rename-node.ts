@@ -8,7 +8,7 @@ import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { whyNotChanged, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
 import { belongToSameMachine } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
@@ -28,12 +28,12 @@ import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
-  awaitHealthyNode,
+  checkNodeHealthy,
   cameUpWithoutConfig,
   recoveryArguments,
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
-import { rebootCleared } from '../../core/step/node-power.ts';
+import { drainAndReboot } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
@@ -75,7 +75,7 @@ export function planRenames(draft: Draft): void {
     const mayBegin =
       from !== node.name &&
       nameChanges(observed).length > 0 &&
-      whyNotChanged(cluster, observation, node.name) === undefined &&
+      whyChangeMustWait(cluster, observation, node.name) === undefined &&
       offerConsent(
         draft,
         'rename',
@@ -150,7 +150,7 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
       : due(`${name} to reboot with its new name`);
   const registered = valueOf(node.facts.kubernetesNode);
   if (registered?.name !== name) return pending(`Kubernetes to know the Node ${name}`);
-  const missing = awaitHealthyNode(step, node);
+  const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   const from = step.args.from;
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
@@ -167,7 +167,7 @@ async function run(step: RenameStep, context: StepContext, node: OpenNode): Prom
   const bound = boundVolumes(step, await readLoad(session, { signal: context.signal }), context.confirmed);
   if (bound !== undefined) throw new IchorError('refused', bound.message, { hint: bound.hint });
   await storeForBoot(step, context, node);
-  return rebootCleared(node, context);
+  return drainAndReboot(node, context);
 }
 
 async function takeOver(

@@ -10,7 +10,7 @@ import { isTalosError } from '../../../talos-api/errors.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode, type OpenNode } from '../../core/step/change-node.ts';
 import type { Draft } from '../../core/step/draft.ts';
-import { awaitRecovery, BOOT_MENU, cameUpWithoutConfig, recoveryArguments } from '../../core/step/node-back.ts';
+import { checkRecovered, BOOT_MENU, cameUpWithoutConfig, recoveryArguments } from '../../core/step/node-back.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type StepKind,
 } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import { assertRollbackPossible, bootingImage } from '../../talos-upgrade/index.ts';
+import { assertRollbackPossible, withInstallerRecorded } from '../../talos-upgrade/index.ts';
 
 /** The node's boot id at planning time, and the state that it must recover after the reboot. */
 export type BootArguments = {
@@ -94,7 +94,8 @@ export const rollBack = bootAgain(
     }),
   },
   // Record only the Talos version, since the installer of the previous image is unknown.
-  (node, { args }, context) => bootingImage(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
+  (node, { args }, context) =>
+    withInstallerRecorded(context, node.name, { talos: args.talos }, () => rollBackNode(node)),
   assertRollbackPossible,
 );
 
@@ -127,7 +128,7 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);
   if (bootId === step.args.bootId) return due(`${step.node} to reboot`);
-  const missing = awaitRecovery(node, {
+  const missing = checkRecovered(node, {
     isVoter: step.args.wasVoter,
     isReady: step.args.wasReady,
     mayWaitForCni: step.args.cni === 'none',

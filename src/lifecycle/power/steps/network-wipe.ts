@@ -6,8 +6,8 @@ import { releaseBoot, switchMachine } from '../switch-machine.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering } from '../../../observe/inventory/power.ts';
 import { restart, type RestartArguments } from './power-cycle.ts';
-import { admitCut, failIfAnswersAgain, POWER_CUT_READS } from './power-off.ts';
-import { awaitTalos, POWER_DEADLINE_MS, type PowerArguments } from './power-on.ts';
+import { admitPowerCut, failIfAnswersAgain, POWER_CUT_READS } from './power-off.ts';
+import { pendingTalosAnswer, POWER_DEADLINE_MS, type PowerArguments } from './power-on.ts';
 import { defineStep, done, due, failed, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep } from '../../core/step/step.ts';
 
@@ -22,7 +22,7 @@ export const wipeByNetwork = defineStep<WipeStep>({
   outcome: ({ args }) => ({ does: [`power-cycle by ${args.by}`, 'wipe from the network'], unavailable: false }),
   judge: judgeWipe,
   action: {
-    admit: admitCut,
+    admit: admitPowerCut,
     run: (step, context) =>
       switchMachine(step.node, context, (machine) => restart(step, machine, context, { wipes: true })),
   },
@@ -42,7 +42,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
     );
   const hint =
     '`ichor serve netboot` shows whether the machine has sent a boot request. If it has not, run `ichor doctor netboot`.';
-  return { ...awaitTalos(step, seen), waitingFor: `${node} to boot from the network`, hint };
+  return { ...pendingTalosAnswer(step, seen), waitingFor: `${node} to boot from the network`, hint };
 }
 
 /** Sets the boot override again: the wiping boot consumed it, and the firmware's boot order may not include the network. */
@@ -58,7 +58,7 @@ export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'h
     if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance at ${seen.reached.address}`);
     // An armed boot server gives the machine its config immediately.
     if (seen?.reached.kind === 'secure') return done('answers with a config');
-    return accepted === 0 ? due(`${step.node} to wipe its disk`) : awaitTalos(step, seen);
+    return accepted === 0 ? due(`${step.node} to wipe its disk`) : pendingTalosAnswer(step, seen);
   },
   action: {
     run: ({ node, args }, context) =>

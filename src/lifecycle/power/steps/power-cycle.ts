@@ -10,17 +10,17 @@ import { askPerson, releaseBoot, switchMachine, type Switch } from '../switch-ma
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering, whyContradicted } from '../../../observe/inventory/power.ts';
 import type { BootArguments } from './boot-again.ts';
-import { awaitRecovery, cameUpWithoutConfig } from '../../core/step/node-back.ts';
+import { checkRecovered, cameUpWithoutConfig } from '../../core/step/node-back.ts';
 import {
-  admitCut,
+  admitPowerCut,
   failIfAnswersAgain,
   POWER_CUT_READS,
-  cutTraits,
+  powerCutTraits,
   miswired,
-  whyNotCleared,
+  drainBeforePowerCut,
   type CutArguments,
 } from './power-off.ts';
-import { awaitTalos, POWER_DEADLINE_MS } from './power-on.ts';
+import { pendingTalosAnswer, POWER_DEADLINE_MS } from './power-on.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
@@ -32,20 +32,20 @@ export const powerCycleStep = defineStep<CycleStep>({
   ...POWER_CUT_READS,
   kind: 'power-cycle',
   deadlineMs: POWER_DEADLINE_MS,
-  traits: cutTraits,
+  traits: powerCutTraits,
   describe: ({ node, args }) =>
     `${args.from === undefined ? `power-cycle ${node}` : `boot ${node} from ${args.from}`} by ${args.by}`,
   outcome: (step) => {
     const { from, by, isOff } = step.args;
     const work = from === undefined ? (isOff ? 'power on' : 'power-cycle') : `boot once from ${from}`;
-    return { does: [...(cutTraits(step).drains === true ? ['drain'] : []), `${work} by ${by}`] };
+    return { does: [...(powerCutTraits(step).drains === true ? ['drain'] : []), `${work} by ${by}`] };
   },
   judge: judgeCycle,
   action: {
     settleMs: 30_000,
-    admit: admitCut,
+    admit: admitPowerCut,
     run: async (step, context) =>
-      (await whyNotCleared(step.args, context)) ??
+      (await drainBeforePowerCut(step.args, context)) ??
       switchMachine(step.node, context, (machine) => restart(step, machine, context)),
   },
   // Keep the override for `bios`: firmware setup cannot be observed, so the step ends before the override is used.
@@ -94,7 +94,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   )
     return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen === undefined || !isAnswering(seen))
-    return args.from === 'bios' ? done('it starts into the setup of its firmware') : awaitTalos(step, seen);
+    return args.from === 'bios' ? done('it starts into the setup of its firmware') : pendingTalosAnswer(step, seen);
   const mark = bootMarkOf(seen);
   if (mark === undefined && args.mark !== undefined) return pending(`${node} to report its boot id`);
   if (mark !== undefined && mark === args.mark) return awaitRestart(step);
@@ -108,7 +108,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   const { wasVoter = false, wasReady = false, cni, cordoned = false } = args;
   const place = { isVoter: wasVoter, isReady: wasReady, mayWaitForCni: cni === 'none', isCordoned: cordoned };
   // An unhealthy node only has to return to its previous state.
-  const missing = wasVoter || wasReady ? awaitRecovery(seen, place) : undefined;
+  const missing = wasVoter || wasReady ? checkRecovered(seen, place) : undefined;
   return missing === undefined
     ? done('Talos answers after the restart')
     : { ...missing, ...(missing.kind === 'pending' && { patienceMs: args.bootMs }) };

@@ -27,7 +27,7 @@ export const POWER_CUT_READS = {
   readsKubernetes: true,
 } as const;
 
-export function cutTraits({ args }: NodeStep<CutArguments>): Traits {
+export function powerCutTraits({ args }: NodeStep<CutArguments>): Traits {
   return { drains: args.was === 'secure' && !args.force, repairs: args.repairs };
 }
 
@@ -35,12 +35,12 @@ export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean
   ...POWER_CUT_READS,
   kind: 'power-off',
   deadlineMs: 45 * 60_000,
-  traits: (step) => ({ ...cutTraits(step), outage: 'stop' }),
+  traits: (step) => ({ ...powerCutTraits(step), outage: 'stop' }),
   describe: ({ node, args }) =>
     `${args.isSoft ? `press the power button of ${node}` : `cut the power of ${node}`} by ${args.by}`,
   outcome: (step) => ({
     does: [
-      ...(cutTraits(step).drains === true ? ['drain'] : []),
+      ...(powerCutTraits(step).drains === true ? ['drain'] : []),
       `${step.args.isSoft ? 'shut down' : 'cut the power'} by ${step.args.by}`,
     ],
     unavailable: step.args.was === 'secure' && 'the node, until it is powered on',
@@ -48,9 +48,9 @@ export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean
   judge: judgeOff,
   action: {
     settleMs: 30_000,
-    admit: admitCut,
+    admit: admitPowerCut,
     run: async ({ node, args }, context) =>
-      (await whyNotCleared(args, context)) ??
+      (await drainBeforePowerCut(args, context)) ??
       switchMachine(node, context, async ({ control, call, spec }) => {
         const verb = args.isSoft ? 'shutDown' : 'off';
         return (await control.off(verb, call)) ? undefined : askPerson(spec, verb);
@@ -94,7 +94,7 @@ export function miswired(node: string, message: string, accepted: number): Judge
   return failed(message, `${stopped} Check the wiring, and \`power\` of ${node} in the file.`, 'identity-mismatch');
 }
 
-export function admitCut(step: NodeStep<CutArguments>, observation: Observation): Admission {
+export function admitPowerCut(step: NodeStep<CutArguments>, observation: Observation): Admission {
   const { was, force, isPlane } = step.args;
   const seen = nodeIn(observation, step.node);
   const why = isPlane && seen !== undefined ? whyQuorumMayNeed(seen, observation) : undefined;
@@ -103,7 +103,7 @@ export function admitCut(step: NodeStep<CutArguments>, observation: Observation)
 }
 
 /** Drains a running node. Returns undefined once its power may be cut. */
-export async function whyNotCleared(
+export async function drainBeforePowerCut(
   { was, force }: CutArguments,
   context: StepContext,
 ): Promise<ActionOutcome | undefined> {

@@ -45,11 +45,11 @@ function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: O
   if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
   // Six calls give each power method two attempts.
-  return { ...awaitTalos(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
+  return { ...pendingTalosAnswer(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
 }
 
 /** The wait reason must stay constant, since `patienceMs` restarts when it changes. */
-export function awaitTalos(
+export function pendingTalosAnswer(
   { node, args }: NodeStep<PowerArguments>,
   seen: NodeObservation | undefined,
 ): Judgement & { kind: 'pending' } {

@@ -4,9 +4,9 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import { admit } from '../../config/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode } from '../../core/step/change-node.ts';
-import { awaitHealthyNode, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
+import { checkNodeHealthy, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootNode, sendPower } from '../../core/step/node-power.ts';
-import { takesChanges } from '../../core/step/repairs.ts';
+import { acceptsConfigChanges } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
@@ -26,7 +26,7 @@ export const rebootForToken = defineStep<NodeStep<RecoveryArguments>>({
   describe: ({ node }) => `reboot ${node} with the new trustd token`,
   outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),
   judge: (step, observation, before) =>
-    judgeBoot({ name: step.node, id: 'trustd-token', observation, before }, (node) => awaitHealthyNode(step, node)),
+    judgeBoot({ name: step.node, id: 'trustd-token', observation, before }, (node) => checkNodeHealthy(step, node)),
   action: { settleMs: 30_000, admit, run: rebootNode },
 });
 
@@ -73,7 +73,7 @@ function judgeBoot(
       'The node has the new secret staged. If the node does not come back, switch it off and on again.',
     );
   const held = valueOf(node.facts.rotation)?.secrets[id];
-  if (held === undefined || !takesChanges(node)) return pending(`${name} to finish booting`);
+  if (held === undefined || !acceptsConfigChanges(node)) return pending(`${name} to finish booting`);
   if (held.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
   if (held.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
   return failed(

@@ -3,7 +3,7 @@
  * would continue with a version that failed to boot.
  */
 import { compareVersions, isAtLeastMinor } from '../../../catalog/version.ts';
-import { tablesOf } from '../../../catalog/versions.ts';
+import { releaseWithTables } from '../../../catalog/versions.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { nodeReady, type JoinArguments } from '../../bring-up/index.ts';
@@ -34,7 +34,8 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
   if (talos === undefined) return;
   // A minor below the file's is an intermediate stage, not an abandoned version.
-  const isGivenUp = isAtLeastMinor(talos, tablesOf(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
+  const isGivenUp =
+    isAtLeastMinor(talos, releaseWithTables(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
   const step = keepUpgrade.make(draft, {
     node: node.name,
     args: {

@@ -22,7 +22,7 @@ import { nodeImageDrift, withPlannedChanges, type NodeImageDrift } from '../../c
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
-import { awaitHealthyNode, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
+import { checkNodeHealthy, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import { readRunningConfig, sendConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
@@ -30,8 +30,8 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
-import { bootingImage } from '../record-installer.ts';
-import { isWritten, pullInstaller, runInstaller } from '../run-installer.ts';
+import { withInstallerRecorded } from '../record-installer.ts';
+import { isInstalledForNextBoot, pullInstaller, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 
 export type UpgradeStep = NodeStep<
@@ -182,7 +182,7 @@ function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
 
 /** Checks that a node which runs the desired image has recovered. */
 function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
-  const missing = awaitHealthyNode(step, node);
+  const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   const isReady = valueOf(node.facts.kubernetesNode)?.ready === true;
   const mayFallBack = valueOf(node.facts.mayFallBack) === true;
@@ -285,7 +285,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   context.report(`${node.name} pulls ${installer}`);
   const image = await pullInstaller(node, installer);
   const isLegacy = await needsLegacyCall(node);
-  const isInstalled = !isLegacy && (await isWritten(node, image));
+  const isInstalled = !isLegacy && (await isInstalledForNextBoot(node, image));
   await storeForNextBoot(step, node, context);
   if (isLegacy) return upgradeByLegacyCall(step, context, node);
   // Install only after the drain, which may stall or fail, because any reboot after the install starts the new image.
@@ -298,7 +298,9 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   });
   return clearing.kind === 'retry'
     ? clearing
-    : bootingImage(context, node.name, recordOf(step, context), () => sendPower(node, context, { kind: 'reboot' }));
+    : withInstallerRecorded(context, node.name, recordOf(step, context), () =>
+        sendPower(node, context, { kind: 'reboot' }),
+      );
 }
 
 async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
@@ -333,7 +335,7 @@ async function upgradeByLegacyCall(
     // installs while the API is closed, so a boot server would keep serving the old version. Its second boot also ignores the reboot mode;
     // only the file's setting, through its sysctl, prevents kexec there.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
-    return await bootingImage(context, node.name, recordOf(step, context), async () => {
+    return await withInstallerRecorded(context, node.name, recordOf(step, context), async () => {
       const { actorId } = await node.session.upgrade(
         { image, stage, rebootMode: rebootModeOf(context, node.name) },
         node.options,

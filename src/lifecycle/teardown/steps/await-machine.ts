@@ -1,7 +1,7 @@
 /** The steps around the wipes of `ichor rebuild` and `ichor destroy`: the wait before them, and the new cluster after them. */
 import { nodeIn, valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
-import { takesChanges } from '../../core/step/repairs.ts';
+import { acceptsConfigChanges } from '../../core/step/repairs.ts';
 import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { isOff } from '../../vms/index.ts';
@@ -12,7 +12,7 @@ export function isSettled(seen: NodeObservation): boolean {
   const { reached, facts } = seen;
   const needed = reached.kind === 'secure' ? [facts.config, facts.bootId, facts.volumes] : [];
   if (![facts.disks, facts.systemDisk, ...needed].every(({ kind }) => kind === 'read')) return false;
-  return reached.kind === 'maintenance' || (reached.kind === 'secure' && takesChanges(seen));
+  return reached.kind === 'maintenance' || (reached.kind === 'secure' && acceptsConfigChanges(seen));
 }
 
 /** Waits for an unreachable machine before anything is wiped. It may be rebooting after a wipe, or installing for an interrupted rebuild. */

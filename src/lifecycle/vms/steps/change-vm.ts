@@ -9,7 +9,7 @@ import { machinesOf, openNode, specOf } from '../../core/step/change-node.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { restartWithChanges } from '../virtual-machine.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { awaitHealthyNode, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
+import { checkNodeHealthy, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import {
   defineStep,
   done,
@@ -139,7 +139,7 @@ function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
     return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'The VM console in Proxmox shows the progress.');
-  return (step.args.isServing ? awaitHealthyNode(step, node) : undefined) ?? inEffect(step);
+  return (step.args.isServing ? checkNodeHealthy(step, node) : undefined) ?? inEffect(step);
 }
 
 /** An unreachable node is admitted at once: it is already down, and this step may repair it. */

@@ -23,7 +23,7 @@ import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import { readVolumes } from '../../../observe/facts/volumes.ts';
 import { readyWait } from '../../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { awaitRecovery, cameUpWithoutConfig } from '../../core/step/node-back.ts';
+import { checkRecovered, cameUpWithoutConfig } from '../../core/step/node-back.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
@@ -143,7 +143,7 @@ function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?:
   if (judgement.kind !== 'done') return judgement;
   // Accept a cordon, since the plan did not record whether the node had one.
   const place = { isVoter: step.args.role === 'controlplane', isReady: true, mayWaitForCni: true, isCordoned: true };
-  return awaitRecovery(node, place) ?? judgement;
+  return checkRecovered(node, place) ?? judgement;
 }
 
 /** Judges the step after the reboot, without ever sending a second reset. If a reset fails, Talos reboots the node unchanged. */

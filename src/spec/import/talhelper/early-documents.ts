@@ -18,7 +18,7 @@ const ENCRYPTION = 'KubeEtcdEncryptionConfig';
 const EARLY_KEY = 'key1';
 
 /** Adjusts Talos 1.14's generated documents to match talhelper's pre-release library. */
-export function asGeneratedEarly(documents: readonly Document[]): readonly Document[] {
+export function asPrereleaseDocuments(documents: readonly Document[]): readonly Document[] {
   return documents.flatMap((one) => {
     const { kind = '', name, value } = one;
     if (kind === 'KubeNodeConfig' && value['labels'] === undefined) return [];

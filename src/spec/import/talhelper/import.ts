@@ -36,7 +36,7 @@ import { imageDraft, type ImageDraft, type InstallerOf } from './image.ts';
 import { installerImage } from './installer.ts';
 import { networkDraft, patchYaml } from './links.ts';
 import { withSentLiterals } from './literals.ts';
-import { allowsScheduling, evaluatedPatches, isTemplate, madeByTalhelper, repeatedKernelArgs } from './made.ts';
+import { allowsScheduling, evaluatedPatches, isTemplate, renderAsTalhelper, repeatedKernelArgs } from './made.ts';
 import { nodeSettings } from './node.ts';
 import { nodeNotes } from './notes.ts';
 import type { PatchSource } from './patch-reader.ts';
@@ -174,8 +174,8 @@ function leadingPatches(project: Project, bundle: SecretsBundle): readonly Patch
     project.nodes.every((node) => {
       try {
         const [last, early] = [
-          madeByTalhelper(project, node, bundle),
-          madeByTalhelper(project, node, bundle, { first }),
+          renderAsTalhelper(project, node, bundle),
+          renderAsTalhelper(project, node, bundle, { first }),
         ];
         return configDifferences('', last, early).every(({ isSameMeaning }) => isSameMeaning);
       } catch (reason) {
@@ -246,7 +246,7 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
 /** Deletes the generated KubeSpanConfig, which talhelper's configs lack, because Talos rejects it alongside `machine.network.kubespan`. */
 function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly DraftPatch[] {
   if (!hasKubeSpanDocument(parseContract(project.talos))) return [];
-  const legacy = madeByTalhelper(project, node, bundle).find(({ kind }) => kind === undefined);
+  const legacy = renderAsTalhelper(project, node, bundle).find(({ kind }) => kind === undefined);
   if (valueAt(legacy?.value, 'machine', 'network', 'kubespan') === undefined) return [];
   return [
     {
@@ -295,7 +295,7 @@ function versionNotes(project: Project, bundle: SecretsBundle): readonly ImportN
 
 /** The installer that the finished config has, set by talhelper itself or by the last patch that sets one. */
 function finalInstaller(project: Project, node: ProjectNode, bundle: SecretsBundle): string {
-  const legacy = madeByTalhelper(project, node, bundle).find(({ kind }) => kind === undefined)?.value;
+  const legacy = renderAsTalhelper(project, node, bundle).find(({ kind }) => kind === undefined)?.value;
   return asText(valueAt(legacy, 'machine', 'install', 'image')) ?? installerImage(project, node);
 }
 
@@ -383,7 +383,7 @@ function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown 
     .map(({ name, address, source }) => ({
       name,
       ip: parseIp(address) === undefined ? undefined : address,
-      documents: madeByTalhelper(project, source, bundle),
+      documents: renderAsTalhelper(project, source, bundle),
     }));
   return importedEndpoint(requiredText(project.values, 'endpoint', project.file), planes);
 }

@@ -4,7 +4,7 @@
  */
 import { stringify } from 'yaml';
 import { hasNetworkDocuments, parseContract } from '../../../talos/contract.ts';
-import { endsDefaultDhcp } from '../../../talos/effective/entries.ts';
+import { disablesDefaultDhcp } from '../../../talos/effective/entries.ts';
 import { parseIp } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import type { DraftPatch } from '../draft.ts';
@@ -49,7 +49,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
     // If a patch has a link document, default DHCP is off. Mark the address `unmanaged`, so that Ichor does not turn DHCP back on.
     const texts = [...tunnels, ...node.groupPatches, ...node.patches, ...project.patches].map(({ text }) => text);
     const isPatched = texts.some((text) =>
-      [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => endsDefaultDhcp(kind)),
+      [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => disablesDefaultDhcp(kind)),
     );
     return {
       values: { address: !isPatched ? reserved : isIp ? { unmanaged: address } : 'unmanaged' },

@@ -2,14 +2,14 @@
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import type { SpecDraft } from '../draft.ts';
 import { withLiterals } from '../literals.ts';
-import { madeByTalhelper } from './made.ts';
+import { renderAsTalhelper } from './made.ts';
 import type { Project } from './project.ts';
 
 /** Does nothing while any variable is unset, because a placeholder might then be unintended. */
 export function withSentLiterals(draft: SpecDraft, project: Project, bundle: SecretsBundle): SpecDraft {
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   if (project.unfilled !== undefined || !patches.some(({ text }) => text.includes('${'))) return draft;
-  const documents = project.nodes.flatMap((node) => madeByTalhelper(project, node, bundle));
+  const documents = project.nodes.flatMap((node) => renderAsTalhelper(project, node, bundle));
   return withLiterals(
     draft,
     documents,

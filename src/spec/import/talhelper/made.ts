@@ -17,7 +17,7 @@ import { isRecord, valueAt } from '../../patch-facts.ts';
 import { asText, plainDocuments, recordList, textList, textMap } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { document, linkDocuments, namedDevices, without } from './devices.ts';
-import { asGeneratedEarly } from './early-documents.ts';
+import { asPrereleaseDocuments } from './early-documents.ts';
 import { installerImage } from './installer.ts';
 import type { PatchSource } from './patch-reader.ts';
 import type { Project, ProjectNode } from './project.ts';
@@ -26,16 +26,16 @@ import { renderGoTemplate } from './template.ts';
 /** talhelper 3.1.16 uses the Talos 1.14 library, with the version contract of the node. */
 const LIBRARY = 'v1.14.1';
 
-export interface MadeOptions {
+export interface TalhelperRenderOptions {
   /** Cluster patches to apply before group and node patches, as a cluster file does. Empty for talhelper's own order. */
   readonly first: readonly PatchSource[];
 }
 
-export function madeByTalhelper(
+export function renderAsTalhelper(
   project: Project,
   node: ProjectNode,
   bundle: SecretsBundle,
-  options: MadeOptions = { first: [] },
+  options: TalhelperRenderOptions = { first: [] },
 ): readonly Document[] {
   const last = project.patches.filter((patch) => !options.first.includes(patch));
   const rounds = [[...options.first], [...node.groupPatches, ...node.patches], last];
@@ -110,7 +110,7 @@ function generatedFor(project: Project, node: ProjectNode, bundle: SecretsBundle
     },
     node.isControlPlane ? 'controlplane' : 'worker',
   );
-  return isDocumented ? asGeneratedEarly(generated) : generated;
+  return isDocumented ? asPrereleaseDocuments(generated) : generated;
 }
 
 export function allowsScheduling(values: PlainMap): boolean {

@@ -94,7 +94,7 @@ export async function readProject(source: ProjectSource): Promise<Project> {
 async function readWith(source: ProjectSource, variables: ProjectVariables, notes: ImportNote[]): Promise<Project> {
   const talconfig = await readTalconfig(source, variables);
   const patchReader = new PatchReader({ source, variables, notes, ...talconfig });
-  const reading = new ProjectReading(source, patchReader, notes);
+  const reading = new ProjectReader(source, patchReader, notes);
   const root = reading.known(talconfig.root, '', KEYS.cluster);
   const groups = {
     controlPlane: reading.known(recordOf(root['controlPlane']), 'controlPlane', KEYS.group),
@@ -165,7 +165,7 @@ interface NodeInGroup {
   readonly groupName: string;
 }
 
-class ProjectReading {
+class ProjectReader {
   readonly #source: ProjectSource;
   readonly #patches: PatchReader;
   readonly #notes: ImportNote[];

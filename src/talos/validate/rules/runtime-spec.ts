@@ -9,13 +9,13 @@ import type { Field } from '../field.ts';
 import type { RuleContext } from '../rule.ts';
 
 export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
-  const unsayable = notJson(overrides);
+  const unsayable = findNonJsonValue(overrides);
   if (unsayable !== undefined) {
     context.error(unsayable, 'the value cannot be represented in JSON');
     return;
   }
   const { root, types } = documentTable(context.minor).runtimeSpec;
-  const misfit = misfitOf({ kind: 'named', name: root }, overrides, types);
+  const misfit = findTypeMismatch({ kind: 'named', name: root }, overrides, types);
   if (misfit !== undefined) context.error(misfit.field, `the OCI runtime spec needs ${misfit.wanted} here`);
 }
 
@@ -25,14 +25,14 @@ interface Misfit {
 }
 
 /** The first value that does not fit. */
-function misfitOf(type: TypeRef, field: Field, shapes: Shapes): Misfit | undefined {
+function findTypeMismatch(type: TypeRef, field: Field, shapes: Shapes): Misfit | undefined {
   if (field.value === undefined || field.value === null) return undefined;
   const bare = withoutPointer(type);
   switch (bare.kind) {
     case 'list':
       return listMisfit(bare.of, field, shapes);
     case 'map':
-      return firstOf(childrenOf(field), ([, child]) => misfitOf(bare.of, child, shapes)) ?? wantsMap(field);
+      return firstOf(childrenOf(field), ([, child]) => findTypeMismatch(bare.of, child, shapes)) ?? wantsMap(field);
     case 'named':
       return structMisfit(bare.name, field, shapes);
     case 'scalar':
@@ -46,7 +46,7 @@ function listMisfit(element: TypeRef, field: Field, shapes: Shapes): Misfit | un
   const { value } = field;
   if (typeof value !== 'object' || value === null || value.kind !== 'list') return { field, wanted: 'a list' };
   return firstOf(value.items, (item, index) =>
-    misfitOf(element, { ...field, value: item, path: [...field.path, index] }, shapes),
+    findTypeMismatch(element, { ...field, value: item, path: [...field.path, index] }, shapes),
   );
 }
 
@@ -60,7 +60,7 @@ function structMisfit(name: string, field: Field, shapes: Shapes): Misfit | unde
       const known =
         shape.fields.find((one) => one.key === key) ??
         shape.fields.find((one) => one.key.toLowerCase() === key.toLowerCase());
-      return known === undefined ? undefined : misfitOf(known.type, child, shapes);
+      return known === undefined ? undefined : findTypeMismatch(known.type, child, shapes);
     })
   );
 }
@@ -90,14 +90,16 @@ function wholeOf(value: GoValue): bigint | undefined {
 }
 
 /** Finds a value that JSON cannot represent: a map with non-string keys, or a non-finite number. */
-function notJson(field: Field): Field | undefined {
+function findNonJsonValue(field: Field): Field | undefined {
   const { value } = field;
   if (typeof value !== 'object' || value === null) return undefined;
   if (value.kind === 'general-map') return field;
   if (value.kind === 'float') return Number.isFinite(value.value) ? undefined : field;
   if (value.kind === 'list')
-    return firstOf(value.items, (item, index) => notJson({ ...field, value: item, path: [...field.path, index] }));
-  return firstOf(childrenOf(field), ([, child]) => notJson(child));
+    return firstOf(value.items, (item, index) =>
+      findNonJsonValue({ ...field, value: item, path: [...field.path, index] }),
+    );
+  return firstOf(childrenOf(field), ([, child]) => findNonJsonValue(child));
 }
 
 function childrenOf(field: Field): readonly (readonly [string, Field])[] {
