@@ -34,7 +34,8 @@ it('refuses a requirement without a text, or of an unknown kind', () => {
 
 it('every requirement has a test by a command, or else its reason in test/requirements.md', () => {
   const { rows, unknown } = surveyRequirements();
-  const listed = readFileSync(new URL('../test/requirements.md', import.meta.url), 'utf8').match(/\b[SF][0-4]-\d+\b/g) ?? [];
+  const listed =
+    readFileSync(new URL('../test/requirements.md', import.meta.url), 'utf8').match(/\b[SF][0-4]-\d+\b/g) ?? [];
 
   expect(unknown).toEqual([]);
   expect(listed.toSorted()).toEqual(rows.flatMap(({ id, isProven }) => (isProven ? [] : id)).toSorted());

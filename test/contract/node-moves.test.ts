@@ -220,7 +220,9 @@ describe('a run that moves a worker is killed', () => {
     expect(next.simulation.view('w-1').node?.addresses).toEqual(['10.0.4.151']);
     expect(plan.steps.map(({ id }) => id)).toEqual(['move-node/w-1']);
     expect(plan.differences.filter(({ node }) => node === 'w-1')).toMatchObject([
-      { why: 'an earlier run has begun to change the network of w-1: this change waits until the network change is done' },
+      {
+        why: 'an earlier run has begun to change the network of w-1: this change waits until the network change is done',
+      },
     ]);
   });
 

@@ -63,9 +63,17 @@ test('kernel, initramfs and ISO are downloaded once, judged and kept by content'
 
 // @proves S2-14
 test.each<[string, FactoryFault, RegExp]>([
-  ['a 9-byte file', { kind: 'content', content: 'not found' }, /has 9 bytes, too few for a valid ISO image \("not found"\)/],
+  [
+    'a 9-byte file',
+    { kind: 'content', content: 'not found' },
+    /has 9 bytes, too few for a valid ISO image \("not found"\)/,
+  ],
   ['a web page', { kind: 'web-page' }, /has \d+ bytes, too few/],
-  ['text as long as an image', { kind: 'content', content: 'x'.repeat(2 ** 21) }, /is not a valid ISO image: it is text/],
+  [
+    'text as long as an image',
+    { kind: 'content', content: 'x'.repeat(2 ** 21) },
+    /is not a valid ISO image: it is text/,
+  ],
 ])('%s is refused, and nothing is left to be found or continued', async (_name, fault, message) => {
   failOnce(fault);
 
@@ -76,7 +84,9 @@ test.each<[string, FactoryFault, RegExp]>([
 });
 
 test('a kernel is no initramfs: the type is judged by content, not by name', async () => {
-  await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(/is not a valid initramfs: it is a kernel/);
+  await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(
+    /is not a valid initramfs: it is a kernel/,
+  );
 });
 
 // @proves S4-28

@@ -62,7 +62,8 @@ export function consentTokens(consents: readonly Consent[]): readonly ConsentTok
   return [...new Set(consents.map((consent) => consent.coveredBy ?? consentToken(consent)))];
 }
 
-export function withoutCover({ coveredBy: _, ...single }: Consent): Consent {
+export function withoutCover(consent: Consent): Consent {
+  const { coveredBy: _, ...single } = consent;
   return single;
 }
 
