@@ -65,11 +65,9 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     ...(commandLine !== undefined && { commandLine }),
     ...(netboot !== undefined && { bootOrder: ['network', 'disk'] as const }),
   }));
+  const { holds } = flags;
   const simulator = await runSimulator({
-    machines:
-      flags.holds === undefined
-        ? machines
-        : await withExistingDiskData(this, { cluster, machines, holds: flags.holds }),
+    machines: holds === undefined ? machines : await withExistingDiskData(this, { cluster, machines, holds }),
     proxmox,
     wiring: cluster.nodes,
     speed: flags.speed,
