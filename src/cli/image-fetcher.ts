@@ -7,7 +7,7 @@ import { decimalSize } from '../base/byte-size.ts';
 import { renderDuration } from '../base/duration.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
 import { imageOfAsset } from '../images/node-image.ts';
-import { requiredInstaller, requiredMedia } from '../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../images/required-images.ts';
 import { createYesNoPrompt } from './cluster/approval.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';

@@ -1,5 +1,5 @@
 /** Types and verdict helpers for health checks against the running cluster. */
-import type { BalancerReport } from '../kubernetes/balancer-look.ts';
+import type { BalancerReport } from '../kubernetes/inspect-balancer.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import type { WantedImage } from '../images/drift.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';

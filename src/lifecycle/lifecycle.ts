@@ -16,12 +16,12 @@ import { createObserver, type LiveObserver } from '../observe/observer/cluster-o
 import { cniInGitPass, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
 import { endpointPass } from '../observe/observer/existing-etcd.ts';
 import { formerSettingsPass } from '../observe/observer/former-settings.ts';
-import { withPasses } from '../observe/observer/further-looks.ts';
+import { withPasses } from '../observe/observer/passes.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
 import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
 import { otherMachinesPass } from '../observe/observer/other-machines.ts';
 import { platformPass } from '../observe/observer/platform.ts';
-import { powerObservationPass } from '../observe/observer/power-look.ts';
+import { powerObservationPass } from '../observe/observer/power-pass.ts';
 import { removedObjectsPass } from '../observe/observer/removed-objects.ts';
 import { separateEtcdsPass } from '../observe/observer/separate-etcds.ts';
 import { suspendedBudgetsPass } from '../observe/observer/suspended-budgets.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { networkDialer } from '../../src/base/proxy-routes.ts';
 import { createScaledClock, sleep, systemRandom, wallClock, type Clock } from '../../src/base/system.ts';
-import { createServerInspector } from '../../src/kubernetes/server-look.ts';
+import { createServerInspector } from '../../src/kubernetes/inspect-server.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import { issueServerCertificate } from '../../src/pki/issue.ts';
 import { createKubernetesServer } from '../../src/sim/transports/kubernetes-server.ts';

@@ -7,7 +7,7 @@ import { parseWorld } from '../../src/base/world.ts';
 import { readObservationFile } from '../../src/cli/observation-file.ts';
 import { readPlanFile } from '../../src/cli/plan-file.ts';
 import { readBundle } from '../../src/images/bundle/bundle.ts';
-import { openDiskStateStore } from '../../src/netboot/boot/standing.ts';
+import { openDiskStateStore } from '../../src/netboot/boot/disk-state.ts';
 import { readTimelines } from '../../src/netboot/boot/timeline-journal.ts';
 import { openServerJournal } from '../../src/netboot/http/journal.ts';
 import { createFileJournal } from '../../src/store/file-journal.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { sleep, systemRandom } from '../../src/base/system.ts';
-import { openDiskStateStore } from '../../src/netboot/boot/standing.ts';
+import { openDiskStateStore } from '../../src/netboot/boot/disk-state.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall } from '../../src/sim/power/devices.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
-import { createRelayedTransport } from '../../src/providers/power/relayed-wire.ts';
+import { createRelayedTransport } from '../../src/providers/power/relayed-transport.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createPowerDevices, type DeviceCall, type DeviceOptions } from '../../src/sim/power/devices.ts';
 import type { IpmiQuirk } from '../../src/sim/power/other-devices.ts';

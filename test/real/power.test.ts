@@ -12,7 +12,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openPower } from '../../src/app/runs/power.ts';
 import { realSurroundings } from '../../src/app/environment/surroundings.ts';
-import { createSystemTransport } from '../../src/providers/power/system-wire.ts';
+import { createSystemTransport } from '../../src/providers/power/system-transport.ts';
 import type { NodeSpec } from '../../src/spec/model.ts';
 import { hasCommand } from '../../tools/run-command.ts';
 import { ABILITIES, CALL, powerContract, WRONG_LOGIN, type PowerBench } from '../contract/power.ts';

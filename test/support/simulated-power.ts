@@ -2,7 +2,7 @@
 import { SIMULATED_LOGIN } from '../../src/base/world.ts';
 import { createBootOrderer } from '../../src/netboot/boot/orderer.ts';
 import { createPowerLookup, type PowerLookup, type PowerDependencies } from '../../src/providers/power/machines.ts';
-import { createRelayedTransport } from '../../src/providers/power/relayed-wire.ts';
+import { createRelayedTransport } from '../../src/providers/power/relayed-transport.ts';
 import { createPowerDevices, type DeviceOptions } from '../../src/sim/power/devices.ts';
 import type { Simulation } from '../../src/sim/simulation.ts';
 import type { Cluster } from '../../src/spec/model.ts';

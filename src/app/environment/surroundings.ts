@@ -15,7 +15,7 @@ import { createFileStore } from '../../store/file-store.ts';
 import { stateDirectory, type StateEnvironment } from '../../store/paths.ts';
 import type { Store } from '../../store/port.ts';
 import type { TalosConnector } from '../../talos-api/port.ts';
-import type { Relay } from '../../providers/power/relayed-wire.ts';
+import type { Relay } from '../../providers/power/relayed-transport.ts';
 import { networkDialer } from '../../base/proxy-routes.ts';
 
 export interface Surroundings {

@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { BootDirectory } from '../../netboot/boot/directory.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
-import type { DeliveryStates } from '../../netboot/http/standing.ts';
+import type { DeliveryStates } from '../../netboot/http/delivery-state.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { ConfigServerEvent } from '../../netboot/http/event.ts';
 import type { Cluster } from '../../spec/model.ts';

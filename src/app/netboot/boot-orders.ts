@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { nodesToArm } from './arming.ts';
-import type { InstallTracker } from './boot-standing.ts';
+import type { InstallTracker } from './install-tracker.ts';
 
 export interface BootOrders {
   /** Makes the nodes netboot Talos at their next start, without touching their disks. */

@@ -3,7 +3,7 @@ import { connectToMachine } from '../../observe/discovery/connect.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
-import type { DiskState, Start } from '../../netboot/boot/standing.ts';
+import type { DiskState, Start } from '../../netboot/boot/disk-state.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosCredentials } from '../../talos-api/port.ts';

@@ -7,7 +7,7 @@ import { openServerJournal } from '../../netboot/http/journal.ts';
 import { trustedRoot } from '../../netboot/http/kernel-arguments.ts';
 import { createConfigListener } from '../../netboot/http/listener.ts';
 import { readNeighbour } from '../../netboot/http/neighbours.ts';
-import type { DeliveryStates } from '../../netboot/http/standing.ts';
+import type { DeliveryStates } from '../../netboot/http/delivery-state.ts';
 import { decodePair } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Clock } from '../../base/system.ts';

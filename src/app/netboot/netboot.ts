@@ -21,7 +21,7 @@ import { followBootCatalog, loadBootCatalog, type BootCatalog } from './boot-cat
 import { requireConfigUrlInSignedImage, startBootConfigs, type BootConfigs } from './boot-configs.ts';
 import { openLeases } from './boot-leases.ts';
 import { createBootOrders, type BootOrders } from './boot-orders.ts';
-import { startInstallTracker, type InstallTracker } from './boot-standing.ts';
+import { startInstallTracker, type InstallTracker } from './install-tracker.ts';
 import { followTimelines, type BootTimelines } from './boot-timelines.ts';
 import { createDiskTargets, type DiskTargets } from './disk-targets.ts';
 import type { ClusterSource, FetchImage, ServerHost } from './host.ts';

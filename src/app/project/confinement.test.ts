@@ -174,7 +174,7 @@ test('every module that starts a program is known to the rules for files from Gi
     'app/runs/gates.ts',
     'backup/trial-etcd.ts',
     'netboot/http/neighbours.ts',
-    'providers/power/system-wire.ts',
+    'providers/power/system-transport.ts',
     'secrets/system-sources.ts',
   ]);
 });

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
-import { createServerInspector } from '../../kubernetes/server-look.ts';
+import { createServerInspector } from '../../kubernetes/inspect-server.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import type { EventSink } from '../../lifecycle/core/index.ts';
 import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../lifecycle/lifecycle.ts';

@@ -14,7 +14,7 @@ import { bundleExpiries, clientExpiries, expiriesOfNode } from '../credentials/c
 import type { Host } from '../environment/host.ts';
 import { openLifecycle } from '../runs/session.ts';
 import type { Surroundings } from '../environment/surroundings.ts';
-import { createRedactors } from '../views/redactors.ts';
+import { createRedactors } from './redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { bounded } from './bounded.ts';
 import type { PollResult } from './state.ts';

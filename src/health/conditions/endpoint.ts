@@ -3,7 +3,7 @@
  * unreachable only from this computer. The exception is the VIP with a port other than the API server's.
  */
 import { messageOf } from '../../base/errors.ts';
-import { BALANCER_HINT, balancerProblems, type BalancerReport } from '../../kubernetes/balancer-look.ts';
+import { BALANCER_HINT, balancerProblems, type BalancerReport } from '../../kubernetes/inspect-balancer.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import { hasKubeVip } from '../../spec/vip.ts';

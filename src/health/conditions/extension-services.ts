@@ -8,7 +8,7 @@ import type { ServiceInfo } from '../../talos-api/port.ts';
 import type { HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { combineNodeAnswers } from '../part-verdict.ts';
-import type { NodeReaders } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function extensionServices(nodes: NodeReaders): HealthCheck {
   return {

@@ -7,7 +7,7 @@ import { findMissingFirmware, type MissingFirmware } from '../../catalog/firmwar
 import { skipped, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { combineNodeAnswers, withMore } from '../part-verdict.ts';
-import type { NodeReaders } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function firmware(nodes: NodeReaders): HealthCheck {
   return {

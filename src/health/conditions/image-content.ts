@@ -7,7 +7,7 @@ import type { BootedImage } from '../../talos-api/resources/extensions.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { combineNodeAnswers } from '../part-verdict.ts';
-import type { NodeReaders } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function imageContent(nodes: NodeReaders): HealthCheck {
   return {

@@ -7,7 +7,7 @@ import type { FeatureDefinition } from '../../catalog/features/feature.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { ConfigMap } from '../../kubernetes/port.ts';
 import type { HealthCheck, HealthInput } from '../check.ts';
-import { createNodeReaders } from '../probes/looked-at.ts';
+import { createNodeReaders } from '../probes/node-readers.ts';
 import { extensionServices } from './extension-services.ts';
 import { firmware } from './firmware.ts';
 import { imageContent } from './image-content.ts';

@@ -22,7 +22,7 @@ import { unseen, type ProbeAnswer } from '../../observe/probes/answer.ts';
 import { KUBERNETES, undecided, withMore } from '../part-verdict.ts';
 import { askCluster } from '../probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
-import type { NodeReaders } from '../probes/looked-at.ts';
+import type { NodeReaders } from '../probes/node-readers.ts';
 
 export interface ExpectedCapability {
   readonly kind: 'hardware' | 'feature';

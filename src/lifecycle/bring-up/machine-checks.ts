@@ -6,7 +6,7 @@ import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
 import { describeChoices } from '../../images/disks/identity.ts';
-import { BALANCER_HINT, balancerProblems } from '../../kubernetes/balancer-look.ts';
+import { BALANCER_HINT, balancerProblems } from '../../kubernetes/inspect-balancer.ts';
 import {
   nodeIn,
   valueOf,

@@ -4,9 +4,9 @@ import { createMemoryJournal } from '../../../test/support/memory-store.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import { firmwareOf } from '../firmware.ts';
-import { createBootDecider, type BootDecider, type BootDeciderOptions } from './desk.ts';
+import { createBootDecider, type BootDecider, type BootDeciderOptions } from './decider.ts';
 import { createBootDirectory, type BootNode } from './directory.ts';
-import { openDiskStateStore } from './standing.ts';
+import { openDiskStateStore } from './disk-state.ts';
 
 const MINUTE = 60_000;
 const SERVER = 'http://10.0.4.2:8080';

@@ -1,6 +1,6 @@
 /** Lets another process request a one-time boot of a node, through the records that all boot servers on this computer share. */
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskStateStoreOptions } from './standing.ts';
+import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskStateStoreOptions } from './disk-state.ts';
 
 type Boot = 'talos' | 'wipe' | 'disk';
 

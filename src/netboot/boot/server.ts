@@ -14,12 +14,12 @@ import type { PassedSockets } from '../passed-sockets.ts';
 import { bootFileFor } from '../tftp/boot-file.ts';
 import { fileContent, textContent } from '../tftp/content.ts';
 import { startTftpServer, type TftpEvent, type TftpServer } from '../tftp/server.ts';
-import { createBootDecider, type BootDecider } from './desk.ts';
+import { createBootDecider, type BootDecider } from './decider.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootDirectory, BootNode } from './directory.ts';
 import type { NetbootEvent } from './event.ts';
 import { Reporter } from './reporter.ts';
-import type { DiskState } from './standing.ts';
+import type { DiskState } from './disk-state.ts';
 import { ServedScripts } from './told-scripts.ts';
 
 export interface BootServerOptions {

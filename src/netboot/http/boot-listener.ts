@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, wallClock, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import type { BootDecider, BootScript } from '../boot/desk.ts';
+import type { BootDecider, BootScript } from '../boot/decider.ts';
 import type { BootingMachine } from '../boot/directory.ts';
 import { parseMac } from '../mac.ts';
 import { servedPath } from '../served-path.ts';

@@ -9,7 +9,7 @@ import { jsonAnswer, textAnswer, type Answer, type ConfigRequest } from './excha
 import { Grants, type Grant } from './grants.ts';
 import { machineFrom, type AskingMachine } from './machine.ts';
 import { DeviceRequests, REQUEST_LIFETIME_MS, type DeviceRequest } from './requests.ts';
-import { isArmed, isGivenTo, applyDeliveryEvent, type DeliveryState, type DeliveryStates } from './standing.ts';
+import { isArmed, isGivenTo, applyDeliveryEvent, type DeliveryState, type DeliveryStates } from './delivery-state.ts';
 
 /** The cluster file, as it is at the moment of the request. */
 export interface ConfigSource {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Journal } from '../../store/journal.ts';
 import type { ConfigServerEvent } from './event.ts';
-import { applyDeliveryEvent, type DeliveryStates } from './standing.ts';
+import { applyDeliveryEvent, type DeliveryStates } from './delivery-state.ts';
 
 /** All servers of a cluster share one file, whether they run in sequence or concurrently. */
 const RUN_ID = 'config-server';

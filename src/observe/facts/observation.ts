@@ -3,7 +3,7 @@
  * with the reason. Nothing is assumed.
  */
 import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
-import type { BalancerReport } from '../../kubernetes/balancer-look.ts';
+import type { BalancerReport } from '../../kubernetes/inspect-balancer.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';

@@ -1,8 +1,8 @@
 /** Observes the load balancer in front of the Kubernetes API, and its backends. */
-import { inspectBalancer, type BalancerReport } from '../../kubernetes/balancer-look.ts';
-import type { InspectServer } from '../../kubernetes/server-look.ts';
+import { inspectBalancer, type BalancerReport } from '../../kubernetes/inspect-balancer.ts';
+import type { InspectServer } from '../../kubernetes/inspect-server.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 export interface BalancerParts {
   readonly cluster: Cluster;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { seen, withApi } from '../../../test/support/step-table.ts';
-import { withPasses } from './further-looks.ts';
+import { withPasses } from './passes.ts';
 import { manifestsObservationPass } from './bootstrap-manifests.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 

@@ -9,7 +9,7 @@ import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { readBootstrapManifests, readBuiltInManifests } from '../facts/bootstrap-manifests.ts';
 import { read, unread, valueOf, type Fact, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { ownerOf } from '../../kubernetes/addons/owner.ts';
 

@@ -5,7 +5,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { judgeBundle, outdatedSecrets, type BundleState, type NodeBundleEvidence } from '../facts/bundle-state.ts';
 import { valueOf, type NodeFacts, type Reached } from '../facts/observation.ts';
 import type { ObserveParts } from './cluster-observer.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 type Parts = Pick<ObserveParts, 'cluster' | 'bundle' | 'findBundleCopy'>;
 

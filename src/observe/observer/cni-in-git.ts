@@ -4,7 +4,7 @@ import type { AddonSources } from '../../addons/sources.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, valueOf, type Observation } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 /** Undefined if the cluster file names no repository, or in a simulation. */
 export type ReadCniInGit = (signal: AbortSignal) => Promise<CniInGit | undefined>;

@@ -6,7 +6,7 @@ import type { KubernetesConnector, KubernetesCredentials, KubernetesSession } fr
 import type { Cluster } from '../../spec/model.ts';
 import { kubernetesNodeOf, observationOf } from '../facts/kubernetes.ts';
 import { read, type KubernetesObservation, type Observation } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 import type { PortProbe } from '../discovery/tcp-probe.ts';
 import { hasEtcd } from '../facts/node-state.ts';
 

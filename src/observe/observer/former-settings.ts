@@ -9,7 +9,7 @@ import { MARK_DIGITS, readApplied, type AppliedRecord } from '../machine-config/
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { replacedEntries } from '../machine-config/replaced-entries.ts';
-import type { ObservationPass } from './further-looks.ts';
+import type { ObservationPass } from './passes.ts';
 import { readSentSettings, sentMark } from './sent-settings.ts';
 import { getRecord, RECORDS } from '../../kubernetes/records.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';

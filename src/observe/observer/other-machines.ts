@@ -20,7 +20,7 @@ import {
   type Observation,
   type OtherMachine,
 } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
 interface Search extends NodeSessionsOptions, Pick<EndpointParts, 'secretsMade'> {

@@ -12,7 +12,7 @@ import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 export interface PlatformParts {
   readonly cluster: Cluster;

@@ -9,7 +9,7 @@ import { fieldsOf, listField, optional, textField } from '../../base/record.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { read, unread, type Fact, type RemovedObjects } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 export function removedObjectsPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {

@@ -5,7 +5,7 @@
 import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { etcdClusters } from '../facts/etcd-clusters.ts';
 import type { NodeObservation, ServedCluster } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 import type { EndpointParts } from './existing-etcd.ts';
 
 const ANSWER_MS = 5_000;

@@ -4,7 +4,7 @@ import { suspendBudget } from '../../kubernetes/drain/suspend.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { read, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
-import { withPasses } from './further-looks.ts';
+import { withPasses } from './passes.ts';
 import { suspendedBudgetsPass } from './suspended-budgets.ts';
 
 test('a budget that is out does not seem to be put back while the API server does not answer', async () => {

@@ -2,7 +2,7 @@
 import { suspendedBudgets, type SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import { pausedGitOps, type PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { Observation } from '../facts/observation.ts';
-import { isFullObservation, type ObservationPass } from './further-looks.ts';
+import { isFullObservation, type ObservationPass } from './passes.ts';
 
 type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
 

@@ -4,7 +4,7 @@ import { optional } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { createHttpDevice, quoted } from './device.ts';
 import type { BootChoice, PowerMethod } from './port.ts';
-import type { DeviceAccess } from './wire.ts';
+import type { DeviceAccess } from './transport.ts';
 
 type Message = (messages: { cim: Wsman.CIM.Messages; amt: Wsman.AMT.Messages }) => string;
 

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { PowerCommands } from '../../spec/power.ts';
 import { quoted, callWithDeadline } from './device.ts';
 import type { BootChoice, PowerMethod, PowerReading } from './port.ts';
-import type { DeviceAccess } from './wire.ts';
+import type { DeviceAccess } from './transport.ts';
 
 const COMMAND_MS = 2 * 60_000;
 

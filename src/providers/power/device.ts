@@ -7,7 +7,7 @@ import { visibleText } from '../../base/visible-text.ts';
 import { socketKey } from '../../base/world.ts';
 import type { Device, DeviceKind } from '../../spec/power.ts';
 import { METHOD_TITLES } from './port.ts';
-import type { DeviceAccess, HttpReply, Login } from './wire.ts';
+import type { DeviceAccess, HttpReply, Login } from './transport.ts';
 
 /** BMCs are slow. Reads get a shorter timeout, since `status` waits for them. */
 export const READ_MS = 15_000;

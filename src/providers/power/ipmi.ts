@@ -5,7 +5,7 @@ import { sleep } from '../../base/system.ts';
 import type { Device } from '../../spec/power.ts';
 import { labelOf, COMMAND_TIMEOUT_MS, quoted, refusedLogin, callWithDeadline } from './device.ts';
 import type { BootSource, ControlledMachine, PowerMethod, PowerReading } from './port.ts';
-import type { DeviceAccess, ProgramResult } from './wire.ts';
+import type { DeviceAccess, ProgramResult } from './transport.ts';
 
 /**
  * Each boot source with its `chassis bootdev` argument and its selector (bits 5 to 2 of the boot flags' second byte). `floppy` means any

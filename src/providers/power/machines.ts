@@ -16,7 +16,7 @@ import type { BootServer, PowerMethod, PowerReport } from './port.ts';
 import { createProxmoxPower } from './proxmox.ts';
 import { createRedfish } from './redfish.ts';
 import { createWakeOnLan } from './wake-on-lan.ts';
-import type { DeviceAccess, Login, PowerTransport } from './wire.ts';
+import type { DeviceAccess, Login, PowerTransport } from './transport.ts';
 
 export interface PowerDependencies {
   readonly cluster: Cluster;

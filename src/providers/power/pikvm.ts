@@ -7,7 +7,7 @@ import { fieldsOf, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { createHttpDevice, parseJson } from './device.ts';
 import type { PowerMethod } from './port.ts';
-import type { DeviceAccess } from './wire.ts';
+import type { DeviceAccess } from './transport.ts';
 
 const DOWNLOAD_MS = 20 * 60_000;
 

@@ -3,7 +3,7 @@ import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import type { Plug } from '../../spec/power.ts';
 import { createHttpDevice, labelOf, quoted, refusedLogin, type HttpDevice } from './device.ts';
 import type { PowerMethod, PowerReading } from './port.ts';
-import type { DeviceAccess } from './wire.ts';
+import type { DeviceAccess } from './transport.ts';
 
 interface Outlet {
   read(signal: AbortSignal): Promise<{ readonly isOn: unknown; readonly watts: unknown; readonly mac: unknown }>;

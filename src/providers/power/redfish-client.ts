@@ -6,7 +6,7 @@ import type { IchorError } from '../../base/errors.ts';
 import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { createHttpDevice, eventually, parseJson, quoted, type HttpDevice } from './device.ts';
-import type { DeviceAccess, HttpReply } from './wire.ts';
+import type { DeviceAccess, HttpReply } from './transport.ts';
 
 const HEADERS = { accept: 'application/json', 'accept-encoding': 'identity', 'odata-version': '4.0' };
 /** Temporary errors: iDRAC is not ready or has just powered off, or iLO is in its POST. */

@@ -3,7 +3,7 @@ import { fieldsOf, listField, textField, type Fields } from '../../base/record.t
 import type { Clock } from '../../base/system.ts';
 import { eventually, COMMAND_TIMEOUT_MS } from './device.ts';
 import { isAccepted, linkOf, type RedfishClient, type Resource } from './redfish-client.ts';
-import type { HttpReply } from './wire.ts';
+import type { HttpReply } from './transport.ts';
 
 export interface VirtualMediaContext {
   readonly client: RedfishClient;

@@ -5,7 +5,7 @@ import { quoted } from './device.ts';
 import type { BootChoice, BootSource, PowerMethod, PowerReading, PowerState } from './port.ts';
 import { isAccepted, linkOf, RedfishClient, type Resource } from './redfish-client.ts';
 import { ejectMedia, insertMedia, type VirtualMediaContext } from './redfish-media.ts';
-import type { DeviceAccess, HttpReply } from './wire.ts';
+import type { DeviceAccess, HttpReply } from './transport.ts';
 
 /** Redfish targets per boot source; the first that the BMC allows is used. Supermicro's virtual drive is `UsbCd`. */
 const TARGETS: Readonly<Record<BootSource, readonly string[]>> = {

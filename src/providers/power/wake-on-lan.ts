@@ -2,7 +2,7 @@
 import { sleep } from '../../base/system.ts';
 import { READ_MS, callWithDeadline } from './device.ts';
 import type { PowerMethod } from './port.ts';
-import type { DeviceAccess } from './wire.ts';
+import type { DeviceAccess } from './transport.ts';
 
 /** Packets are repeated, since UDP may lose some. */
 const REPEATS = 3;

@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { editedOptions, type HardwareEdit } from './hardware.ts';
-import { read, type VmReading, type VmContext } from './look.ts';
+import { read, type VmReading, type VmContext } from './observe-vm.ts';
 import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 

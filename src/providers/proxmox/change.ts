@@ -5,7 +5,7 @@ import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import { ownedVolumes } from './disks.ts';
 import { refuseIfChanged, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
-import type { VmReading, VmContext } from './look.ts';
+import type { VmReading, VmContext } from './observe-vm.ts';
 import { ACCEPTED, editAndStart, restore, retryIfLocked, type VmOutcome } from './make.ts';
 import { withMark } from './marker.ts';
 

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { requireVm } from './calls.ts';
 import { ownedVolumes } from './disks.ts';
-import type { FoundMachine, VmReading, VmContext } from './look.ts';
+import type { FoundMachine, VmReading, VmContext } from './observe-vm.ts';
 
 /** The VM's identity at planning time. */
 export type PlannedVm = {

@@ -8,14 +8,14 @@ import { provideImage } from './boot-image.ts';
 import { follow, requireVm, start, stop } from './calls.ts';
 import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
-import { observeVm, type VmObservation, type VmContext } from './look.ts';
+import { observeVm, type VmObservation, type VmContext } from './observe-vm.ts';
 import { ACCEPTED, ensureVmRunning, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import type { ProxmoxSession } from './port.ts';
 import { checkRights } from './rights.ts';
 import { deletePlanned, requireDeletable, replaceSystemDisk, stopPlanned } from './teardown.ts';
 import { DEFAULTS } from './vm-options.ts';
 
-export type { FoundMachine, VmObservation } from './look.ts';
+export type { FoundMachine, VmObservation } from './observe-vm.ts';
 
 export interface NodeMachinesOptions {
   readonly cluster: Cluster;

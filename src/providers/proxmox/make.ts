@@ -5,7 +5,7 @@ import { edit, follow, requireVm, start, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import type { HardwareEdit } from './hardware.ts';
-import { read, type VmReading, type VmContext } from './look.ts';
+import { read, type VmReading, type VmContext } from './observe-vm.ts';
 import { checkRights } from './rights.ts';
 import { checkStorages } from './storages.ts';
 import { vmOptions } from './vm-options.ts';

@@ -10,7 +10,7 @@ import {
   whyNotSame,
   type PlannedVm,
 } from './guard.ts';
-import type { VmReading, VmContext } from './look.ts';
+import type { VmReading, VmContext } from './observe-vm.ts';
 import { ACCEPTED, prepare, retryIfLocked, type VmOutcome } from './make.ts';
 import { withReplaced } from './marker.ts';
 import type { VmOptions } from './port.ts';

@@ -2,7 +2,7 @@
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/nodes/node-details.ts';
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
-import { createRedactors } from '../../app/views/redactors.ts';
+import { createRedactors } from '../../app/watch/redactors.ts';
 import type { Host } from '../../app/environment/host.ts';
 import type { Surroundings } from '../../app/environment/surroundings.ts';
 import { bounded } from '../../app/watch/bounded.ts';

@@ -11,7 +11,7 @@ import type { LeaseServer } from '../../kubernetes/leases.ts';
 import type { Lease } from '../../kubernetes/port.ts';
 import type { LockAttempt, LockOwner, LockStore } from '../lock.ts';
 import type { StoreApi } from './api.ts';
-import type { LeaseExpiryTracker } from './sightings.ts';
+import type { LeaseExpiryTracker } from './lease-expiry.ts';
 
 export interface LeaseContext {
   readonly api: StoreApi;

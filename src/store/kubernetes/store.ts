@@ -5,7 +5,7 @@ import { createStoreApi, type StoreApi, type StoreConnection } from './api.ts';
 import { LeaseSharding } from './division.ts';
 import { createKubernetesJournal } from './journal.ts';
 import { KubernetesLocks, type LeaseContext } from './locks.ts';
-import { LeaseExpiryTracker } from './sightings.ts';
+import { LeaseExpiryTracker } from './lease-expiry.ts';
 import { createSecretTextStore, type SecretTextStore } from './texts.ts';
 
 export function createKubernetesStore(

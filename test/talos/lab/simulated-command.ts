@@ -15,7 +15,7 @@ import { createInProcessKubernetesConnector } from '../../support/kubernetes-in-
 import { createInProcessProxmoxConnector } from '../../support/proxmox-in-process.ts';
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
-import type { Relay } from '../../../src/providers/power/relayed-wire.ts';
+import type { Relay } from '../../../src/providers/power/relayed-transport.ts';
 
 export interface Place {
   readonly simulation: Simulation;

@@ -17,7 +17,7 @@ import { createBundleServer } from '../../../images/bundle/serve.ts';
 import { createAssetCache } from '../../../images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../../images/factory/client.ts';
 import { createImagePlanner, firstBootImageOf, mediaImageOf } from '../../../images/node-image.ts';
-import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { PUBLIC_FACTORY } from '../../../images/urls.ts';
 import { map, objects as list, text } from '../../../kubernetes/objects.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';

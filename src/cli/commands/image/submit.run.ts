@@ -1,7 +1,7 @@
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { provide } from '../../../app/runs/image-factory.ts';
-import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { say } from '../../output.ts';
 import { openSurroundings } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';

@@ -2,7 +2,7 @@
 import type { ActiveRun } from '../../../health/evidence.ts';
 import type { Upkeep } from '../../../health/gather/basic.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
-import type { InspectServer } from '../../../kubernetes/server-look.ts';
+import type { InspectServer } from '../../../kubernetes/inspect-server.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { readBalancer } from '../../../observe/observer/balancer.ts';
 import type { LiveObserver, ObserveParts } from '../../../observe/observer/cluster-observer.ts';

@@ -13,7 +13,7 @@ import { countsTowardDisruptionLimit, violationsOfStart, type Violation } from '
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
-import { namesInScope, pauseMs, observeRequestFor } from './step-looks.ts';
+import { namesInScope, pauseMs, observeRequestFor } from './step-polling.ts';
 import { StepReport } from './step-report.ts';
 import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';

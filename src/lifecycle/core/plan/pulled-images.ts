@@ -1,7 +1,7 @@
 /** The images that a plan has machines pull from an Image Factory, and what their schematics would make public. */
 import { isContainer } from '../../../catalog/platforms.ts';
 import { publicationsOf, type RequiredImage } from '../../../images/factory/provide-images.ts';
-import { requiredInstaller, requiredMedia } from '../../../images/node-wishes.ts';
+import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { valueOf } from '../../../observe/facts/observation.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { Consent } from '../consent/consent.ts';

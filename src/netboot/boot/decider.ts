@@ -10,7 +10,7 @@ import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
 import { diskScript, holdScript, identifyScript, machineScript, profileScript } from '../ipxe/script.ts';
 import { ExpiringMap } from '../recent.ts';
 import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
-import type { DiskState } from './standing.ts';
+import type { DiskState } from './disk-state.ts';
 
 export interface BootDeciderOptions {
   /** The nodes of the current cluster file. */

@@ -6,7 +6,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { PowerLookup } from '../../providers/power/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type NodeObservation } from '../facts/observation.ts';
-import type { ObservationPass } from './further-looks.ts';
+import type { ObservationPass } from './passes.ts';
 import { ALL_FACTS } from './node-facts.ts';
 
 export function powerObservationPass({

@@ -1,6 +1,6 @@
 /** Discovers a load balancer's backends by connecting through it. Finds unused control planes, and backends that are not control planes. */
 import { plural } from '../base/plural.ts';
-import type { InspectServer } from './server-look.ts';
+import type { InspectServer } from './inspect-server.ts';
 
 export interface BalancerQuery {
   readonly endpoint: { readonly host: string; readonly port: number };

@@ -14,7 +14,7 @@ import { startTls } from '../../base/tls.ts';
 import { connectDirectly } from '../../base/tunnel.ts';
 import { socketKey } from '../../base/world.ts';
 import { isInside } from '../../spec/ip.ts';
-import type { HttpReply, HttpRequest, PowerTransport, ProgramResult } from './wire.ts';
+import type { HttpReply, HttpRequest, PowerTransport, ProgramResult } from './transport.ts';
 
 export interface ProgramEnvironment {
   readonly cwd: string;

@@ -2,7 +2,7 @@
 import { monotonic, type Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { openFeatures } from '../project/features.ts';
-import type { Opened } from '../watch/session.ts';
+import type { Opened } from './session.ts';
 
 type Redact = (text: string) => string;
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { joinEtcd } from '../../bring-up/steps/join-etcd.ts';
 import { nodeReady } from '../../bring-up/steps/node-ready.ts';
 import { waitConfigured } from '../../bring-up/steps/wait-configured.ts';
-import { pauseMs } from './step-looks.ts';
+import { pauseMs } from './step-polling.ts';
 
 const POLLED = { quietMs: 0, lookMs: 10, isFollowed: false, mayAct: false };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { balancerProblems, inspectBalancer } from './balancer-look.ts';
+import { balancerProblems, inspectBalancer } from './inspect-balancer.ts';
 
 const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((name, index) => ({ name, address: `10.0.4.10${index + 1}` }));
 

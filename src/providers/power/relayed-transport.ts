@@ -1,6 +1,6 @@
 /** A `PowerTransport` that forwards each call as data to a simulation, in this process or over a socket. */
 import * as z from 'zod';
-import type { HttpRequest, PowerTransport } from './wire.ts';
+import type { HttpRequest, PowerTransport } from './transport.ts';
 
 export type PowerTransportCall =
   | ({ readonly kind: 'http' } & HttpRequest)

@@ -5,7 +5,7 @@
 import { messageOf } from '../../base/errors.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
 import { afterStart, imageToServe, type DiskImage } from '../../netboot/boot/disk-image.ts';
-import { openDiskStateStore, type DiskState, type DiskStateStore } from '../../netboot/boot/standing.ts';
+import { openDiskStateStore, type DiskState, type DiskStateStore } from '../../netboot/boot/disk-state.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { sleep, wallClock } from '../../base/system.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
