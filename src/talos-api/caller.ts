@@ -33,7 +33,7 @@ export interface UnaryCall<T> {
   readonly call: string;
   readonly deadlineMs: number;
   readonly options: CallOptions | undefined;
-  run(wire: RpcOptions): Promise<T>;
+  run(rpc: RpcOptions): Promise<T>;
 }
 
 export interface StreamCall<T> {
@@ -42,7 +42,7 @@ export interface StreamCall<T> {
   readonly kind: 'finite' | 'followed';
   readonly silenceMs?: number;
   readonly options: CallOptions | undefined;
-  run(wire: RpcOptions): AsyncIterable<T>;
+  run(rpc: RpcOptions): AsyncIterable<T>;
 }
 
 interface OpenStream {

@@ -37,8 +37,8 @@ const CHANGES: readonly Change[] = ['add', 'remove', 'upgrade', 'change'];
 const MAX_DETAILED_ROWS = 8;
 const MAX_SETTINGS = 14;
 
-export function planHeadline(scene: PlanViewInput): string {
-  const { plan, cluster } = scene;
+export function planHeadline(input: PlanViewInput): string {
+  const { plan, cluster } = input;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
   const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
@@ -52,7 +52,7 @@ export function planHeadline(scene: PlanViewInput): string {
   const covered = new Set(outcomes.flatMap(({ goal, settings: own = [] }) => (goal === undefined ? [] : own)));
   const settings = new Set(outcomes.flatMap(({ settings: own = [] }) => own).filter((text) => !covered.has(text)));
   const parts = [
-    ...withNodes(scene, goals),
+    ...withNodes(input, goals),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
   ];
   const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap((step) => outcomeOf(step).does))];
@@ -60,18 +60,18 @@ export function planHeadline(scene: PlanViewInput): string {
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
 
-export function outcomeRows(scene: PlanViewInput): readonly OutcomeRow[] {
-  const detailed = nodeRows(scene, true);
+export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
+  const detailed = nodeRows(input, true);
   const rows = [
-    ...settingRows(scene),
-    ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(scene, false)),
-    ...clusterRows(scene),
+    ...settingRows(input),
+    ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)),
+    ...clusterRows(input),
   ];
-  return rows.length > 0 ? rows : waitRows(scene);
+  return rows.length > 0 ? rows : waitRows(input);
 }
 
-function nodeRows(scene: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
-  const { plan, cluster, observation } = scene;
+function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
+  const { plan, cluster, observation } = input;
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
   const fates = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
     const role = cluster.nodes.find(({ name }) => name === node)?.role;
@@ -85,26 +85,26 @@ function nodeRows(scene: PlanViewInput, hasDetails: boolean): readonly OutcomeRo
     const names = alike.map(({ node }) => node);
     const isInTurns = turn !== undefined && names.length > turn.atOnce;
     const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
-    return { change, names: namesIn(scene, names), text, note };
+    return { change, names: namesIn(input, names), text, note };
   });
 }
 
-function clusterRows(scene: PlanViewInput): readonly OutcomeRow[] {
-  const steps = scene.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
+function clusterRows(input: PlanViewInput): readonly OutcomeRow[] {
+  const steps = input.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
   return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
     .map((alike) => mergeOutcomes(alike, true))
     .map(({ change, text }) => ({ change, names: 'cluster', text }));
 }
 
 /** Rows for a plan that only waits. */
-function waitRows(scene: PlanViewInput): readonly OutcomeRow[] {
-  const last = [...groupBy(scene.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
+function waitRows(input: PlanViewInput): readonly OutcomeRow[] {
+  const last = [...groupBy(input.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
     `wait for ${node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'NODE')}`;
   return [...groupBy(last, textOf)].map(([text, steps]) => {
     const names = steps.map(({ node }) => node ?? 'cluster');
     return {
-      names: namesIn(scene, names),
+      names: namesIn(input, names),
       text: text.replaceAll('NODE', 'it').replace('Node it', 'its Node'),
     };
   });
@@ -129,12 +129,12 @@ function mergeOutcomes(
   };
 }
 
-function settingRows(scene: PlanViewInput): readonly OutcomeRow[] {
-  const all = scene.plan.steps.flatMap((step) => settingsOf(scene, step));
+function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
+  const all = input.plan.steps.flatMap((step) => settingsOf(input, step));
   const settings = [...groupBy(all, ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
     ...alike[0],
     names: namesIn(
-      scene,
+      input,
       alike.map(({ node }) => node),
     ),
   }));
@@ -143,7 +143,7 @@ function settingRows(scene: PlanViewInput): readonly OutcomeRow[] {
       index === 0 ? { change: 'change', names, text, note } : { names: '', text, note },
     ),
   );
-  if (scene.isVerbose === true || rows.length <= MAX_SETTINGS + 1) return rows;
+  if (input.isVerbose === true || rows.length <= MAX_SETTINGS + 1) return rows;
   const rest = `and ${rows.length - MAX_SETTINGS} more settings (--verbose shows them)`;
   return [...rows.slice(0, MAX_SETTINGS), { names: '', text: rest, isAside: true }];
 }

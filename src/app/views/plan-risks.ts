@@ -49,35 +49,35 @@ export interface Risks {
   readonly givenConsents: readonly RiskRow[];
 }
 
-export function risksOf(scene: PlanViewInput): Risks {
+export function risksOf(input: PlanViewInput): Risks {
   const sentences = (texts: readonly string[]): readonly string[] => texts.map((text) => text.replace(/\.?$/, '.'));
   return {
-    erased: erasedRows(scene),
-    irreversible: sentences(irreversible(scene)),
-    unavailable: sentences(unavailable(scene)),
-    before: sentences(declared(scene, 'before')),
-    gates: gateRows(scene),
-    missingConsents: consentRows(scene, false),
-    givenConsents: consentRows(scene, true),
+    erased: erasedRows(input),
+    irreversible: sentences(irreversible(input)),
+    unavailable: sentences(unavailable(input)),
+    before: sentences(declared(input, 'before')),
+    gates: gateRows(input),
+    missingConsents: consentRows(input, false),
+    givenConsents: consentRows(input, true),
   };
 }
 
-function declared(scene: PlanViewInput, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
-  const texts = scene.plan.steps.flatMap((step) => {
+function declared(input: PlanViewInput, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
+  const texts = input.plan.steps.flatMap((step) => {
     const text = outcomeOf(step)[part];
     return typeof text === 'string' ? { text, node: step.node } : [];
   });
-  const all = withNodes(scene, texts);
+  const all = withNodes(input, texts);
   return all.length === 0 ? [] : [all.join('; ')];
 }
 
-function erasedRows(scene: PlanViewInput): readonly RiskRow[] {
-  const ofSteps = scene.plan.steps.flatMap((step) => {
+function erasedRows(input: PlanViewInput): readonly RiskRow[] {
+  const ofSteps = input.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
     const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
-    return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(scene, step) };
+    return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(input, step) };
   });
-  const further = erasuresWithoutStep(scene).map((consent) => {
+  const further = erasuresWithoutStep(input).map((consent) => {
     const { node = 'cluster', loss } = consent;
     return { node, text: loss.replace(`${node} would lose `, ''), consents: [consent] };
   });
@@ -90,7 +90,7 @@ function erasedRows(scene: PlanViewInput): readonly RiskRow[] {
     const note = missing.length > 0 ? flagOf(missing) : consents.length > 0 ? 'confirmed' : undefined;
     return alike[0].text
       .split('\n')
-      .map((text, index) => (index === 0 ? { label: namesIn(scene, names), text, note } : { label: '', text }));
+      .map((text, index) => (index === 0 ? { label: namesIn(input, names), text, note } : { label: '', text }));
   });
 }
 
@@ -104,9 +104,9 @@ function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): rea
 }
 
 /** Losses that no step of this plan lists itself: the data disks of a VM, and what a later round erases. */
-function erasuresWithoutStep(scene: PlanViewInput): readonly PlannedConsent[] {
-  const { steps, consents = [] } = scene.plan;
-  const listed = new Set(steps.flatMap((step) => erasuresOf(scene, step)));
+function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
+  const { steps, consents = [] } = input.plan;
+  const listed = new Set(steps.flatMap((step) => erasuresOf(input, step)));
   return consents.filter(
     (one) =>
       one.action === 'erase' &&
@@ -131,9 +131,9 @@ function flagOf(planned: readonly PlannedConsent[]): string {
 }
 
 /** Omits optional consents: a missing one appears beside the change it blocks, and a given one appears as a step. */
-function consentRows(scene: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
-  const { plan, isVerbose } = scene;
-  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(scene, step)), ...erasuresWithoutStep(scene)]);
+function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
+  const { plan, isVerbose } = input;
+  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(input, step)), ...erasuresWithoutStep(input)]);
   const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({
@@ -145,22 +145,22 @@ function consentRows(scene: PlanViewInput, areGiven: boolean): readonly RiskRow[
   return [...groupBy(others, lossOf)].map(([text, alike]) => ({
     label: flagOf(alike),
     text: withNodes(
-      scene,
+      input,
       alike.map(({ node }) => ({ text, node })),
     ).join(''),
   }));
 }
 
-function irreversible(scene: PlanViewInput): readonly string[] {
-  const { findings, consents = [] } = scene.plan;
+function irreversible(input: PlanViewInput): readonly string[] {
+  const { findings, consents = [] } = input.plan;
   const own = findings.filter(
     ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
   );
-  return [...declared(scene, 'irreversible'), ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat())];
+  return [...declared(input, 'irreversible'), ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat())];
 }
 
-function unavailable(scene: PlanViewInput): readonly string[] {
-  const { plan, cluster, observation } = scene;
+function unavailable(input: PlanViewInput): readonly string[] {
+  const { plan, cluster, observation } = input;
   const down = plan.steps.filter(
     (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
   );
@@ -179,15 +179,15 @@ function unavailable(scene: PlanViewInput): readonly string[] {
       return `each node for about ${roughDuration(ms)}`;
     const time =
       ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
-    return `${namesIn(scene, names)} ${time}`;
+    return `${namesIn(input, names)} ${time}`;
   });
   const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
   const texts = [
     ...ofNodes,
-    ...declared(scene, 'unavailable'),
+    ...declared(input, 'unavailable'),
     ...gaps.map((gap) => gap.replace(' is unavailable', ',')),
   ];
-  const api = apiText(scene, down, gaps.length > 0);
+  const api = apiText(input, down, gaps.length > 0);
   return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
 }
 

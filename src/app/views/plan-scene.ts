@@ -33,13 +33,13 @@ export function namesIn({ cluster }: Pick<PlanViewInput, 'cluster'>, nodes: read
 
 /** Deduplicates the texts, and replaces `NODES` with the names of the nodes that share each text. */
 export function withNodes(
-  scene: PlanViewInput,
+  input: PlanViewInput,
   texts: readonly { readonly text: string; readonly node?: string | undefined }[],
 ): readonly string[] {
   return [...groupBy(texts, ({ text }) => text)].map(([text, alike]) =>
     text.replace('NODES', () =>
       namesIn(
-        scene,
+        input,
         alike.flatMap(({ node }) => node ?? []),
       ),
     ),

@@ -37,8 +37,8 @@ function storeNamespaceOf(namespace: string): string {
   return `${namespace}-store`;
 }
 
-export function deploymentObjects(wish: DeploymentOptions): readonly Manifest[] {
-  const { namespace, replicas } = wish;
+export function deploymentObjects(options: DeploymentOptions): readonly Manifest[] {
+  const { namespace, replicas } = options;
   const metadata = { name: NAME, namespace, labels };
   const selector = { matchLabels: labels };
   return [
@@ -60,7 +60,7 @@ export function deploymentObjects(wish: DeploymentOptions): readonly Manifest[] 
         replicas,
         selector,
         strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-        template: { metadata: { labels }, spec: podOf(wish) },
+        template: { metadata: { labels }, spec: podOf(options) },
       },
     },
     {
@@ -96,8 +96,8 @@ function rbacObjects(namespace: string): readonly Manifest[] {
   ];
 }
 
-function podOf(wish: DeploymentOptions): object {
-  const { mountsFiles, mountsSshKey, volume } = wish;
+function podOf(options: DeploymentOptions): object {
+  const { mountsFiles, mountsSshKey, volume } = options;
   // The files are owned by root and the pod's group. ssh accepts a group-readable key if another user owns it.
   const secret = (secretName: string): object => ({ secret: { secretName, defaultMode: 0o440 } });
   const volumes = [
@@ -132,13 +132,15 @@ function podOf(wish: DeploymentOptions): object {
         labelSelector: { matchLabels: labels },
       },
     ],
-    containers: [{ ...containerOf(wish), volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })) }],
+    containers: [
+      { ...containerOf(options), volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })) },
+    ],
     volumes: volumes.map(({ name, source }) => ({ name, ...source })),
   };
 }
 
-function containerOf(wish: DeploymentOptions): object {
-  const { namespace, image, words, mountsFiles, mountsSshKey, hasTls, volume } = wish;
+function containerOf(options: DeploymentOptions): object {
+  const { namespace, image, words, mountsFiles, mountsSshKey, hasTls, volume } = options;
   const env = {
     HOME,
     ICHOR_STORE: `kubernetes:${storeNamespaceOf(namespace)}`,

@@ -34,15 +34,15 @@ const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready'
 
 /** Lists the cluster's problems. After a failed poll, the last successful poll's problems remain. */
 export function problemsOf(state: ClusterState): readonly Problem[] {
-  const { file, fileError, error, sight, reports } = state;
+  const { file, fileError, error, sight: result, reports } = state;
   const own: Found[] = [];
   if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...summaryAndFix(fileError) });
   if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...summaryAndFix(error) });
-  const seen = sight === undefined ? [] : problemsIn(sight, shellWord(file), isRollingOut(state));
+  const seen = result === undefined ? [] : problemsIn(result, shellWord(file), isRollingOut(state));
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
-  const redact = sight?.redact ?? String;
+  const redact = result?.redact ?? String;
   return [...own, ...seen, ...reported].map((one) => ({
     ...one,
     summary: redact(one.summary),
@@ -52,28 +52,29 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
 
 /** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */
 export function canResolveProblem(
-  { sight, reports, lookedAt }: ClusterState,
+  { sight: result, reports, lookedAt }: ClusterState,
   { name, node, subject, reportedBy }: Problem,
 ): boolean {
   if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
   if (name === 'FileInvalid') return lookedAt !== undefined;
-  if (sight === undefined) return false;
-  const seen = node === undefined ? undefined : nodeIn(sight.observation, node);
+  if (result === undefined) return false;
+  const seen = node === undefined ? undefined : nodeIn(result.observation, node);
   // The node was removed from the file.
   if (node !== undefined && seen === undefined) return true;
-  const isUp = seen === undefined ? !isUnreachable(sight) : seen.reached.kind === 'secure';
+  const isUp = seen === undefined ? !isUnreachable(result) : seen.reached.kind === 'secure';
   if (name === 'BundleOutdated')
-    return controlPlanes(sight.spec).some(
-      (plane) => nodeIn(sight.observation, plane.name)?.facts.bundleMatch.kind === 'read',
+    return controlPlanes(result.spec).some(
+      (plane) => nodeIn(result.observation, plane.name)?.facts.bundleMatch.kind === 'read',
     );
-  if (isHiddenByBundle(sight, { name, node })) return false;
-  if (name === 'BackupOld') return sight.backups.kind === 'read';
-  if (name === 'EtcdNearlyFull') return sight.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
+  if (isHiddenByBundle(result, { name, node })) return false;
+  if (name === 'BackupOld') return result.backups.kind === 'read';
+  if (name === 'EtcdNearlyFull')
+    return result.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
   if (['GitOpsNotInSync', 'RunUnfinished', 'ProblemFound'].includes(name))
-    return isUp && sight.evidence.kubernetes !== undefined;
+    return isUp && result.evidence.kubernetes !== undefined;
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
-  if (name === 'CheckFailed') return isUp && sight.conditions.find((one) => one.name === subject)?.state !== 'running';
-  if (name === 'Drift') return isUp && (seen?.facts.config ?? sight.observation.kubernetes).kind === 'read';
+  if (name === 'CheckFailed') return isUp && result.conditions.find((one) => one.name === subject)?.state !== 'running';
+  if (name === 'Drift') return isUp && (seen?.facts.config ?? result.observation.kubernetes).kind === 'read';
   return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
 }
 
@@ -89,29 +90,32 @@ function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
   return { summary: troubleText(trouble), fix: trouble.hint };
 }
 
-function problemsIn(sight: PollResult, file: string, hasRollout: boolean): readonly Found[] {
-  const { spec, observation } = sight;
+function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly Found[] {
+  const { spec, observation } = result;
   const fix = `ichor doctor --file ${file}`;
-  const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(sight, node));
-  const ofMachines: readonly Found[] = isUnreachable(sight)
+  const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(result, node));
+  const ofMachines: readonly Found[] = isUnreachable(result)
     ? [
         {
           name: 'ClusterUnreachable',
           severity: 'critical',
           summary: `No node of ${spec.name} answers.`,
-          cause: sight.causes[0]?.rule,
+          cause: result.causes[0]?.rule,
           fix,
           isPlanned,
         },
       ]
     : [
-        ...observation.nodes.flatMap((seen) => nodeProblems(sight, seen, fix)),
-        ...checkProblems(sight, fix),
-        ...driftProblems(sight, file, hasRollout),
+        ...observation.nodes.flatMap((seen) => nodeProblems(result, seen, fix)),
+        ...checkProblems(result, fix),
+        ...driftProblems(result, file, hasRollout),
       ];
-  const visible = ofMachines.filter((problem) => !isHiddenByBundle(sight, problem));
+  const visible = ofMachines.filter((problem) => !isHiddenByBundle(result, problem));
   const covered = new Set(visible.map(({ cause }) => cause));
-  return [...visible, ...listedCauses(sight.causes).flatMap((cause) => causeProblems(sight, cause, { file, covered }))];
+  return [
+    ...visible,
+    ...listedCauses(result.causes).flatMap((cause) => causeProblems(result, cause, { file, covered })),
+  ];
 }
 
 /** Finds the error-level cause that matches `isFault`, directly or through a consequence. */
@@ -133,14 +137,14 @@ const ALERTS: Readonly<Record<string, Found['name']>> = {
 
 /** `covered` holds the rules that node and check alerts already report as their cause. */
 function causeProblems(
-  sight: PollResult,
+  result: PollResult,
   { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
   { file, covered }: { readonly file: string; readonly covered: ReadonlySet<string | undefined> },
 ): readonly Found[] {
   const name = ALERTS[rule] ?? 'ProblemFound';
-  if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(sight))) return [];
+  if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(result))) return [];
   // Do not alert on the watching computer's own client certificates.
-  if (sight.certificates.some((one) => one.source === 'client' && one.name === subject)) return [];
+  if (result.certificates.some((one) => one.source === 'client' && one.name === subject)) return [];
   const isHeld = rule === 'kubernetes-upgrade-unfinished' && severity === 'warning';
   const isAdvisory = severity === 'warning' || (name === 'ProblemFound' && fails === undefined);
   return (nodes.length === 0 ? [undefined] : nodes).map((node) => ({
@@ -152,7 +156,7 @@ function causeProblems(
     summary,
     fix: name === 'BackupOld' ? `ichor backup --file ${file}` : remedy,
     isPlanned:
-      isHeld || (sight.run !== undefined && ['ProblemFound', 'BundleOutdated', 'RunUnfinished'].includes(name)),
+      isHeld || (result.run !== undefined && ['ProblemFound', 'BundleOutdated', 'RunUnfinished'].includes(name)),
   }));
 }
 
@@ -165,14 +169,14 @@ function isHiddenByBundle({ observation }: PollResult, { name, node = '' }: Pick
   return name === 'Drift' && outdatedSecrets(bundle).length > 0;
 }
 
-function nodeProblems(sight: PollResult, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
-  const cause = causeOf(sight.causes, ({ nodes }) => nodes.includes(node));
+function nodeProblems(result: PollResult, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
+  const cause = causeOf(result.causes, ({ nodes }) => nodes.includes(node));
   const about = {
     node,
     cause: cause?.rule,
     severity: 'critical',
     fix,
-    isPlanned: isPlannedOutage(sight, node),
+    isPlanned: isPlannedOutage(result, node),
   } as const;
   if (reached.kind !== 'secure') {
     const line = cause?.nodes.join() === node ? cause : undefined;
@@ -202,8 +206,8 @@ function checkProblems({ conditions, causes, run }: PollResult, fix: string): re
     }));
 }
 
-function driftProblems(sight: PollResult, file: string, hasRollout: boolean): readonly Found[] {
-  const { spec, plan, observation, run } = sight;
+function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly Found[] {
+  const { spec, plan, observation, run } = result;
   const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
   return [...driftOf(plan)]
     .filter((node) => (node === undefined ? observation.kubernetes.kind === 'read' : up.has(node)))
@@ -211,7 +215,7 @@ function driftProblems(sight: PollResult, file: string, hasRollout: boolean): re
       name: 'Drift',
       node,
       severity: 'warning',
-      summary: `${node ?? spec.name} differs from the file: ${driftText(sight, node)}`,
+      summary: `${node ?? spec.name} differs from the file: ${driftText(result, node)}`,
       fix: `ichor plan ${file}`,
       isPlanned: run !== undefined || hasRollout,
     }));

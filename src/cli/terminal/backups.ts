@@ -9,8 +9,8 @@ import { counted } from '../../base/plural.ts';
 import { renderTable } from './table.ts';
 
 /** A printable summary of a verified backup, without file contents or secret values. */
-export function summaryOf(location: string, look: WholeDatabase) {
-  const { archive, contents, takenAt, revision, sizeBytes, hasChecksum, isEncrypted = false } = look;
+export function summaryOf(location: string, database: WholeDatabase) {
+  const { archive, contents, takenAt, revision, sizeBytes, hasChecksum, isEncrypted = false } = database;
   const { cluster, talos, files = [], notIncluded = [] } = archive?.manifest ?? {};
   const { kubernetes, etcd, nodes, alarms } = contents;
   return {

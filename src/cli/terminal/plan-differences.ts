@@ -10,38 +10,38 @@ import { effectText } from '../../talos/change-effects.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 
 /** Paragraphs about differences that this plan leaves in place. */
-export function renderPending(scene: PlanScreen): readonly string[] {
+export function renderPending(screen: PlanScreen): readonly string[] {
   const textOf = ({ node, differences, why }: NodeDifference): string => {
     const lines = differences.some(({ document }) => document === 'image')
-      ? imageLines(scene, node, differences)
-      : differences.map((difference) => differenceLine(scene, difference));
+      ? imageLines(screen, node, differences)
+      : differences.map((difference) => differenceLine(screen, difference));
     return [`: ${why}`, ...lines.map((line) => `  ${line}`)].join('\n');
   };
-  const left = [...groupBy(pendingDifferences(scene.plan), textOf)].map(
+  const left = [...groupBy(pendingDifferences(screen.plan), textOf)].map(
     ([text, alike]) =>
-      `${scene.colours.bold(`${alike[0].isNotInEffect ? 'Not in effect' : 'Not changed'} on ${namesOf(scene, alike)}`)}${text}`,
+      `${screen.colours.bold(`${alike[0].isNotInEffect ? 'Not in effect' : 'Not changed'} on ${namesOf(screen, alike)}`)}${text}`,
   );
-  return [...left, ...renderHeld(scene)];
+  return [...left, ...renderHeld(screen)];
 }
 
 /** Paragraphs about differences that do not count as drift. */
-export function renderHarmless(scene: PlanScreen): readonly string[] {
-  return [...foundSettings(scene), ...inertDifferences(scene)].map(scene.colours.dim);
+export function renderHarmless(screen: PlanScreen): readonly string[] {
+  return [...foundSettings(screen), ...inertDifferences(screen)].map(screen.colours.dim);
 }
 
-function namesOf(scene: PlanScreen, differences: readonly NodeDifference[]): string {
+function namesOf(screen: PlanScreen, differences: readonly NodeDifference[]): string {
   return namesIn(
-    scene,
+    screen,
     differences.map(({ node }) => node),
   );
 }
 
 /** Names the differing extensions and kernel arguments, which schematic ids alone do not show. */
-function imageLines(scene: PlanScreen, node: string, differences: readonly ConfigDifference[]): readonly string[] {
-  const { cluster, observation } = scene;
+function imageLines(screen: PlanScreen, node: string, differences: readonly ConfigDifference[]): readonly string[] {
+  const { cluster, observation } = screen;
   const specs = cluster.nodes.filter(({ name }) => name === node);
   const named = imageDifferences(cluster, specs, observation).flatMap(({ text }) => text);
-  return named.length > 0 ? named : differences.map((difference) => differenceLine(scene, difference));
+  return named.length > 0 ? named : differences.map((difference) => differenceLine(screen, difference));
 }
 
 function differenceLine({ colours, isVerbose }: PlanScreen, difference: ConfigDifference): string {
@@ -50,21 +50,21 @@ function differenceLine({ colours, isVerbose }: PlanScreen, difference: ConfigDi
   return `${settingText(difference)}${hasEffect ? colours.dim(` (${effectText(effect)})`) : ''}`;
 }
 
-function renderHeld(scene: PlanScreen): readonly string[] {
-  const { plan, isVerbose } = scene;
+function renderHeld(screen: PlanScreen): readonly string[] {
+  const { plan, isVerbose } = screen;
   return [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, held]) => {
     const steps = held.map(({ step }) => step);
     const lines =
       isVerbose === true
         ? steps.map((step) => `  ${kindOf(step).describe(step)}`)
-        : renderOutcomes({ ...scene, plan: { ...plan, steps } });
+        : renderOutcomes({ ...screen, plan: { ...plan, steps } });
     return [`Waits for its maintenance window, ${until}:`, ...lines].join('\n');
   });
 }
 
 /** Lists settings found on the nodes, grouping nodes that have the same ones. */
-function foundSettings(scene: PlanScreen): readonly string[] {
-  const found = scene.plan.differences.filter(({ wasFound }) => wasFound === true);
+function foundSettings(screen: PlanScreen): readonly string[] {
+  const found = screen.plan.differences.filter(({ wasFound }) => wasFound === true);
   const textOf = ({ differences }: NodeDifference): string =>
     differences
       .map(({ document, path, change, from }) => {
@@ -72,16 +72,16 @@ function foundSettings(scene: PlanScreen): readonly string[] {
         return change === 'added' ? `  without ${place}` : `  ${place}${from === undefined ? '' : `: ${from}`}`;
       })
       .join('\n');
-  const lists = [...groupBy(found, textOf)].map(([text, alike]) => `${namesOf(scene, alike)}:\n${text}`);
+  const lists = [...groupBy(found, textOf)].map(([text, alike]) => `${namesOf(screen, alike)}:\n${text}`);
   return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
 }
 
 /** Describes differences that have no effect. The stale installer that every upgrade leaves in the config is shown only with `--verbose`. */
-function inertDifferences(scene: PlanScreen): readonly string[] {
+function inertDifferences(screen: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
     why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));
-  const inert = scene.plan.differences.filter(
-    (one) => one.isInert === true && (scene.isVerbose === true || !isOfUpgrade(one)),
+  const inert = screen.plan.differences.filter(
+    (one) => one.isInert === true && (screen.isVerbose === true || !isOfUpgrade(one)),
   );
-  return [...groupBy(inert, ({ why }) => why)].map(([why, alike]) => `No effect on ${namesOf(scene, alike)}: ${why}.`);
+  return [...groupBy(inert, ({ why }) => why)].map(([why, alike]) => `No effect on ${namesOf(screen, alike)}: ${why}.`);
 }

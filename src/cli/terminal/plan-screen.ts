@@ -11,17 +11,17 @@ export interface PlanScreen extends PlanViewInput {
   readonly columns?: number | undefined;
 }
 
-export function renderHeadline(scene: PlanScreen): string {
-  return scene.colours.bold(`Plan for ${scene.plan.cluster}: ${scene.goal ?? planHeadline(scene)}`);
+export function renderHeadline(screen: PlanScreen): string {
+  return screen.colours.bold(`Plan for ${screen.plan.cluster}: ${screen.goal ?? planHeadline(screen)}`);
 }
 
-export function renderOutcomes(scene: PlanScreen): readonly string[] {
-  const rows = outcomeRows(scene).map((row) => ({
-    label: labelOf(row, scene.colours),
-    text: row.isAside === true ? scene.colours.dim(row.text) : row.text,
+export function renderOutcomes(screen: PlanScreen): readonly string[] {
+  const rows = outcomeRows(screen).map((row) => ({
+    label: labelOf(row, screen.colours),
+    text: row.isAside === true ? screen.colours.dim(row.text) : row.text,
     note: row.note,
   }));
-  return renderRows(rows, scene.columns);
+  return renderRows(rows, screen.columns);
 }
 
 function labelOf({ change, names }: OutcomeRow, colours: Colours): string {
@@ -35,9 +35,9 @@ function labelOf({ change, names }: OutcomeRow, colours: Colours): string {
 }
 
 /** Returns one string per paragraph. */
-export function renderRisks(scene: PlanScreen): readonly string[] {
-  const { colours, columns } = scene;
-  const risks = risksOf(scene);
+export function renderRisks(screen: PlanScreen): readonly string[] {
+  const { colours, columns } = screen;
+  const risks = risksOf(screen);
   const indented = (row: RiskRow): RiskRow => (row.label === '' ? row : { ...row, label: `  ${row.label}` });
   const section = (title: string, rows: readonly RiskRow[]): readonly string[] =>
     rows.length === 0 ? [] : [[title, ...renderRows(rows.map(indented), columns)].join('\n')];

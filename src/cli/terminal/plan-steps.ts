@@ -7,10 +7,10 @@ import { textWidth } from './safe-text.ts';
 import { renderProseTable } from './table.ts';
 
 /** Returns one string per paragraph. */
-export function renderSteps(scene: PlanScreen): readonly string[] {
-  const { plan } = scene;
+export function renderSteps(screen: PlanScreen): readonly string[] {
+  const { plan } = screen;
   return [
-    renderTable(scene),
+    renderTable(screen),
     ...remarks(plan, 'Virtual machines that will be created', 'hardware'),
     ...remarks(plan, 'Talos will be installed on', 'disk'),
   ];

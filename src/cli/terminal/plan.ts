@@ -11,21 +11,21 @@ import { renderHeadline, renderOutcomes, renderRisks, type PlanScreen } from './
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
 
-export function renderPlan(scene: PlanScreen): string {
-  const { plan, note, isVerbose, columns, warnings } = scene;
-  const pending = renderPending(scene);
+export function renderPlan(screen: PlanScreen): string {
+  const { plan, note, isVerbose, columns, warnings } = screen;
+  const pending = renderPending(screen);
   const checked = renderWarningCount(warnings);
   const parts =
     plan.steps.length === 0
-      ? [...(pending.length > 0 ? pending : [emptyPlanText(scene)]), ...renderHarmless(scene), ...checked]
+      ? [...(pending.length > 0 ? pending : [emptyPlanText(screen)]), ...renderHarmless(screen), ...checked]
       : [
-          renderHeadline(scene),
-          ...(isVerbose === true ? renderSteps(scene) : [renderOutcomes(scene).join('\n')]),
+          renderHeadline(screen),
+          ...(isVerbose === true ? renderSteps(screen) : [renderOutcomes(screen).join('\n')]),
           ...pending,
-          ...renderHarmless(scene),
-          ...renderRisks(scene),
+          ...renderHarmless(screen),
+          ...renderRisks(screen),
           ...(note === undefined ? [] : [note]),
-          [renderTime(scene), ...checked].join(' '),
+          [renderTime(screen), ...checked].join(' '),
         ];
   return wrapText(parts.join('\n\n'), columns);
 }

@@ -103,13 +103,13 @@ RestartSec=5
 WantedBy=multi-user.target`;
 }
 
-export interface WatchRecipe extends Pick<ServiceRecipe, 'command' | 'folder' | 'user'> {
+export interface WatchUnitOptions extends Pick<ServiceRecipe, 'command' | 'folder' | 'user'> {
   /** `NAME=value` */
   readonly variables: readonly string[];
 }
 
 /** Renders the systemd unit for `ichor watch`. The home directory stays writable, because it holds the locks shared with the user's commands. */
-export function renderWatchUnit({ command, folder, user, variables }: WatchRecipe): string {
+export function renderWatchUnit({ command, folder, user, variables }: WatchUnitOptions): string {
   for (const text of [...command, folder, user, ...variables]) refuseLineBreak(text);
   const quoted = (text: string): string => `"${escaped(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
   return `# Save as /etc/systemd/system/ichor-watch.service, then: systemctl enable --now ichor-watch

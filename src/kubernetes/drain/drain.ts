@@ -129,12 +129,12 @@ function obstacleOf(pod: PlacedPod, attempts: ReadonlyMap<string, Attempt>): str
   return `${name} does not end: ${holds}`;
 }
 
-function obstaclesOf(look: PodListing, attempts: ReadonlyMap<string, Attempt>): readonly string[] {
-  return look.kind === 'unread' ? [look.why] : look.leaving.map((pod) => obstacleOf(pod, attempts));
+function obstaclesOf(listing: PodListing, attempts: ReadonlyMap<string, Attempt>): readonly string[] {
+  return listing.kind === 'unread' ? [listing.why] : listing.leaving.map((pod) => obstacleOf(pod, attempts));
 }
 
-function graceOf(look: PodListing): number {
-  const stopping = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy !== undefined);
+function graceOf(listing: PodListing): number {
+  const stopping = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy !== undefined);
   return Math.max(0, ...stopping.map(({ graceMs }) => graceMs));
 }
 
@@ -144,8 +144,8 @@ const HELD_HINT = 'Bring the missing replicas back or change the budget, then ru
 const ENDING_HINT = 'A finalizer is removed by its controller; `kubectl describe pod` says more. Then run this again.';
 
 /** Prefers the operator's hint, since its budget should not be edited by hand. */
-function blockedEvictionHint(look: PodListing): string {
-  const held = look.kind === 'unread' ? [] : look.leaving.filter(({ endsBy }) => endsBy === undefined);
+function blockedEvictionHint(listing: PodListing): string {
+  const held = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy === undefined);
   const hints = held.map(({ labels }) => operatorOf(labels)?.hint);
   // If other pods are blocked too, the operator may just be waiting for them.
   if (hints.length === 0 || hints.includes(undefined)) return HELD_HINT;

@@ -10,7 +10,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { replacedEntries } from '../machine-config/replaced-entries.ts';
 import type { ObservationPass } from './passes.ts';
-import { readSentSettings, sentMark } from './sent-settings.ts';
+import { readSentSettings, sentSettingKey } from './sent-settings.ts';
 import { getRecord, RECORDS } from '../../kubernetes/records.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { map } from '../../kubernetes/objects.ts';
@@ -27,7 +27,7 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
     const sent = seen.nodes.every(isRecorded) ? new Set<string>() : await readSentSettings(notes);
     const nodes = seen.nodes.map((node) => {
       const wasSent = ({ place, isDefault }: PlacedDifference): boolean =>
-        isDefault !== true && !isRecorded(node) && sent.has(sentMark(node.node, place.slice(0, MARK_DIGITS)));
+        isDefault !== true && !isRecorded(node) && sent.has(sentSettingKey(node.node, place.slice(0, MARK_DIGITS)));
       if (known === undefined && !prunes) return undecided(node, wasSent);
       const recorded = settingProvenance(node, known?.record);
       const history = (difference: PlacedDifference): SettingProvenance =>

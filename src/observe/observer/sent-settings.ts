@@ -24,6 +24,6 @@ export async function noteSentSettings(notes: Notes, marks: readonly string[], i
   await notes.write(NOTE, JSON.stringify({ v: 1, marks: [...new Set([...former, ...marks])] })).catch(() => undefined);
 }
 
-export function sentMark(node: string, mark: string): string {
+export function sentSettingKey(node: string, mark: string): string {
   return `${node} ${mark}`;
 }

@@ -43,7 +43,7 @@ export interface DesiredHardware {
 }
 
 export function hardwareEdits(
-  wish: DesiredHardware,
+  desired: DesiredHardware,
   config: VmOptions,
   pending: PendingOptions = {},
 ): readonly HardwareEdit[] {
@@ -51,7 +51,7 @@ export function hardwareEdits(
   const next = Object.entries({ ...config, ...pending }).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   );
-  const [now, later] = [editsOf(wish, config, taken), editsOf(wish, Object.fromEntries(next), taken)];
+  const [now, later] = [editsOf(desired, config, taken), editsOf(desired, Object.fromEntries(next), taken)];
   const due = now.map((edit): HardwareEdit => {
     const waits = edit.change !== 'replace' && !later.some(({ key, to }) => key === edit.key && to === edit.to);
     // If the desired value is already pending, Proxmox could not hot-plug it, so the VM needs a power cycle.
@@ -64,16 +64,16 @@ export function hardwareEdits(
   return [...due, ...stray];
 }
 
-function editsOf(wish: DesiredHardware, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
+function editsOf(desired: DesiredHardware, config: VmOptions, taken: readonly string[]): readonly HardwareEdit[] {
   return [
-    ...processorEdits(wish, config),
-    ...cardEdits(wish, config),
-    ...settingEdits(wish, config),
-    ...diskEdits(wish.vm, config, taken),
-    ...deviceEdits('hostpci', wish.vm.hostpci?.map(pciOption), config),
+    ...processorEdits(desired, config),
+    ...cardEdits(desired, config),
+    ...settingEdits(desired, config),
+    ...diskEdits(desired.vm, config, taken),
+    ...deviceEdits('hostpci', desired.vm.hostpci?.map(pciOption), config),
     ...deviceEdits(
       'usb',
-      wish.vm.usb?.map((mapping) => `mapping=${mapping}`),
+      desired.vm.usb?.map((mapping) => `mapping=${mapping}`),
       config,
     ),
   ];

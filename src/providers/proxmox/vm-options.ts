@@ -33,8 +33,8 @@ export interface DesiredVm {
   readonly uuid: string;
 }
 
-export function vmOptions(wish: DesiredVm): VmOptions {
-  const { cluster, node, vm, iso, uuid } = wish;
+export function vmOptions(desired: DesiredVm): VmOptions {
+  const { cluster, node, vm, iso, uuid } = desired;
   const storage = vm.storage ?? DEFAULTS.storage;
   const address = firstAddress(cluster, node);
   return {
@@ -65,7 +65,7 @@ export function vmOptions(wish: DesiredVm): VmOptions {
     boot: vm.source === 'qcow2' ? 'order=scsi0' : 'order=scsi0;ide0',
     smbios1: `uuid=${uuid}`,
     serial0: 'socket',
-    agent: `enabled=${flag(vm.agent ?? wish.hasGuestAgent)}`,
+    agent: `enabled=${flag(vm.agent ?? desired.hasGuestAgent)}`,
     onboot: flag(vm.onboot ?? true),
     ...(vm.startup === undefined ? {} : { startup: vm.startup }),
     ...(vm.protection === undefined ? {} : { protection: flag(vm.protection) }),

@@ -61,7 +61,7 @@ type IdsWith<Table, Wanted> = Table extends RuleEntries
 export type RuleId = IdsWith<(typeof GROUPS)[number]['rules'], string>;
 
 /** A rule that always has the same severity. */
-export type FixedRuleId = IdsWith<(typeof GROUPS)[number]['rules'], Severity>;
+export type FixedSeverityRuleId = IdsWith<(typeof GROUPS)[number]['rules'], Severity>;
 
 export interface Rule extends Pick<RuleGroup, 'about'> {
   readonly severity: RuleEntry[0];
@@ -76,7 +76,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 );
 
 /** The `severity` and `rule` fields of a finding, for a rule with a fixed severity. Other rules state their severity at the call site. */
-export function byRule(rule: FixedRuleId): { readonly severity: Severity; readonly rule: RuleId } {
+export function byRule(rule: FixedSeverityRuleId): { readonly severity: Severity; readonly rule: RuleId } {
   return { severity: RULES.get(rule)?.severity as Severity, rule };
 }
 

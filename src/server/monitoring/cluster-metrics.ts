@@ -23,18 +23,18 @@ export interface ClusterMetric {
 function pollMetric(
   help: string,
   labels: readonly string[],
-  samples: (sight: PollResult) => readonly Sample[],
+  samples: (result: PollResult) => readonly Sample[],
 ): ClusterMetric {
-  return { help, labels, samples: ({ sight }) => (sight === undefined ? [] : samples(sight)) };
+  return { help, labels, samples: ({ sight: result }) => (result === undefined ? [] : samples(result)) };
 }
 
-function clusterMetric(help: string, value: (sight: PollResult) => Sample[0]): ClusterMetric {
-  return pollMetric(help, [], (sight) => [[value(sight)]]);
+function clusterMetric(help: string, value: (result: PollResult) => Sample[0]): ClusterMetric {
+  return pollMetric(help, [], (result) => [[value(result)]]);
 }
 
-function nodeMetric(help: string, value: (seen: NodeObservation, sight: PollResult) => Sample[0]): ClusterMetric {
-  return pollMetric(help, ['node'], (sight) =>
-    sight.observation.nodes.map((seen) => [value(seen, sight), { node: seen.node }]),
+function nodeMetric(help: string, value: (seen: NodeObservation, result: PollResult) => Sample[0]): ClusterMetric {
+  return pollMetric(help, ['node'], (result) =>
+    result.observation.nodes.map((seen) => [value(seen, result), { node: seen.node }]),
   );
 }
 
@@ -69,7 +69,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_look_duration_seconds: clusterMetric('How long the last successful poll took.', ({ tookMs }) =>
     seconds(tookMs),
   ),
-  ichor_cluster_reachable: clusterMetric('1 if any node answers.', (sight) => !isUnreachable(sight)),
+  ichor_cluster_reachable: clusterMetric('1 if any node answers.', (result) => !isUnreachable(result)),
   ichor_cluster_healthy: clusterMetric('1 if `ichor status` would exit with 0.', isHealthy),
   ichor_check_passing: pollMetric(
     '0 for a health check that fails, or in which a rule finds a fault.',
@@ -113,8 +113,8 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_node_info: pollMetric(
     'Always 1; the labels show the running versions.',
     ['node', 'role', 'talos', 'kubelet'],
-    (sight) =>
-      sight.inventory.bindings.map(({ spec: { name, role }, seen: { facts } }) => [
+    (result) =>
+      result.inventory.bindings.map(({ spec: { name, role }, seen: { facts } }) => [
         1,
         { node: name, role, talos: valueOf(facts.talos), kubelet: valueOf(facts.kubernetesNode)?.kubelet },
       ]),
@@ -123,8 +123,8 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_node_ready: nodeMetric('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
     kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
   ),
-  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node out of service.', ({ node }, sight) =>
-    isPlannedOutage(sight, node),
+  ichor_node_planned_disruption: nodeMetric('1 while a run has taken the node out of service.', ({ node }, result) =>
+    isPlannedOutage(result, node),
   ),
   ichor_node_drift: pollMetric('1 if the node differs from the file.', ['node'], ({ observation, plan }) => {
     const drift = driftOf(plan);
@@ -159,12 +159,15 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   },
   ichor_backups: clusterMetric(
     'Backups that exist, except those that their bundle does not decrypt.',
-    (sight) => backupsOf(sight)?.length,
+    (result) => backupsOf(result)?.length,
   ),
-  ichor_backup_timestamp_seconds: clusterMetric('When the newest backup was taken.', (sight) =>
-    seconds(backupsOf(sight)?.[0]?.takenAt),
+  ichor_backup_timestamp_seconds: clusterMetric('When the newest backup was taken.', (result) =>
+    seconds(backupsOf(result)?.[0]?.takenAt),
   ),
-  ichor_backup_size_bytes: clusterMetric('The size of the newest backup.', (sight) => backupsOf(sight)?.[0]?.sizeBytes),
+  ichor_backup_size_bytes: clusterMetric(
+    'The size of the newest backup.',
+    (result) => backupsOf(result)?.[0]?.sizeBytes,
+  ),
   ichor_backup_max_age_seconds: clusterMetric('`backup.maxAge`.', ({ spec }) => seconds(spec.backup?.maxAgeMs)),
   ichor_backup_period_seconds: clusterMetric('How often a backup is scheduled.', ({ spec }) =>
     seconds(backupPeriodMs(spec)),

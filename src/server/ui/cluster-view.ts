@@ -30,12 +30,12 @@ function healthViewInput({ spec, observation, conditions, causes }: PollResult):
   return { cluster: spec, observation, conditions, causes };
 }
 
-const seenNodes = perObject((sight: PollResult): readonly NodeSummary[] => {
-  const specs = new Map(sight.spec.nodes.map((one) => [one.name, one]));
-  const seen = new Map(sight.observation.nodes.map((one) => [one.node, one]));
-  return nodeRows(healthViewInput(sight), sight.observation.nodes).map(
+const seenNodes = perObject((result: PollResult): readonly NodeSummary[] => {
+  const specs = new Map(result.spec.nodes.map((one) => [one.name, one]));
+  const seen = new Map(result.observation.nodes.map((one) => [one.node, one]));
+  return nodeRows(healthViewInput(result), result.observation.nodes).map(
     ({ node, role, state, tone, marks, talos, kubernetes, etcd }) => ({
-      cluster: sight.spec.name,
+      cluster: result.spec.name,
       name: node,
       role,
       word: state,
@@ -58,8 +58,8 @@ function addressAndMacs(spec: NodeSpec | undefined, seen?: NodeObservation): Pic
 }
 
 /** Lists the observed nodes, or the file's nodes if there is no observation. */
-export function nodesOf({ name: cluster, spec, sight }: ClusterState): readonly NodeSummary[] {
-  if (sight !== undefined) return seenNodes(sight);
+export function nodesOf({ name: cluster, spec, sight: result }: ClusterState): readonly NodeSummary[] {
+  if (result !== undefined) return seenNodes(result);
   const unknown = {
     word: 'not observed',
     tone: 'idle',
@@ -81,9 +81,9 @@ export function causeNote({ severity, summary, remedy }: Cause): Note {
   return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
 }
 
-const seenNotes = perObject((sight: PollResult): readonly Note[] => [
-  ...listedCauses(sight.causes).map(causeNote),
-  ...sortConditions(sight.conditions, sight.causes).wrong.map((one) => ({
+const seenNotes = perObject((result: PollResult): readonly Note[] => [
+  ...listedCauses(result.causes).map(causeNote),
+  ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
     text: conditionText(one),
     hint: one.hint,
@@ -142,12 +142,12 @@ function notesOf(state: ClusterState): readonly Note[] {
 }
 
 export function clusterSummary(state: ClusterState, run: RunSummary | undefined): ClusterSummary {
-  const { name, file, sight, isMine } = state;
+  const { name, file, sight: result, isMine } = state;
   const nodes = nodesOf(state);
   const having = (tone: Badge['tone']): number => nodes.filter((node) => node.tone === tone).length;
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
     [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
-  const health = sight && healthOf(healthViewInput(sight));
+  const health = result && healthOf(healthViewInput(result));
   const { word, tone } =
     errorBadge(state) ??
     health ??
@@ -161,11 +161,11 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     nodes: { good: having('good'), warning: having('warning'), bad: having('bad'), idle: having('idle') },
     talos: versions('talos'),
     kubernetes: versions('kubernetes'),
-    plan: sight && planBadge(sight),
+    plan: result && planBadge(result),
     rollout: rolloutOf(state),
     cause: notesOf(state)[0]?.text,
-    backupAt: sight && goodBackups(valueOf(sight.backups) ?? [])[0]?.takenAt,
-    observedAt: sight?.observation.at,
+    backupAt: result && goodBackups(valueOf(result.backups) ?? [])[0]?.takenAt,
+    observedAt: result?.observation.at,
     isElsewhere: !isMine,
     run,
   };
@@ -187,9 +187,9 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
 };
 const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
 
-export function clusterView(state: ClusterState, sight: PollResult): ClusterView {
-  const { spec, observation, conditions } = sight;
-  const nodes = seenNodes(sight);
+export function clusterView(state: ClusterState, result: PollResult): ClusterView {
+  const { spec, observation, conditions } = result;
+  const nodes = seenNodes(result);
   const { vip } = spec.network;
   const endpoint = conditions.find(({ name }) => name === 'endpoint');
   const answers = observation.kubernetes.kind === 'read';
@@ -198,18 +198,18 @@ export function clusterView(state: ClusterState, sight: PollResult): ClusterView
     endpoint: spec.endpoint.url,
     api: !answers
       ? { word: 'no answer', tone: 'bad' }
-      : endpoint?.state === 'failed' || restatedChecks(sight.causes, conditions).has('endpoint')
+      : endpoint?.state === 'failed' || restatedChecks(result.causes, conditions).has('endpoint')
         ? { word: 'endpoint fails', tone: 'bad' }
         : { word: 'answers', tone: 'good' },
     vip:
       vip === undefined
         ? undefined
         : { address: vip, holders: nodes.flatMap(({ name, marks }) => (marks.includes('VIP') ? name : [])) },
-    etcd: etcdView(sight),
+    etcd: etcdView(result),
     talos: spec.talos,
     kubernetes: spec.kubernetes,
     notes: notesOf(state),
-    addons: answers && observation.platform?.kind !== 'unread' ? addonsOf(sight) : undefined,
+    addons: answers && observation.platform?.kind !== 'unread' ? addonsOf(result) : undefined,
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({

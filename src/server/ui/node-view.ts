@@ -12,14 +12,14 @@ import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts
 import { causeNote } from './cluster-view.ts';
 import { nodeUsage } from './usage-view.ts';
 
-export function nodeView(sight: PollResult, seen: NodeObservation, details: MachineDetails): NodeView {
+export function nodeView(result: PollResult, seen: NodeObservation, details: MachineDetails): NodeView {
   const { facts } = seen;
   const { memory } = details;
   return {
     hardware: hardwareOf(facts, details),
     software: softwareOf(facts, details),
     memory: memory && { totalBytes: memory.totalBytes, usedBytes: memory.totalBytes - memory.availableBytes },
-    usage: nodeUsage(sight, seen.node, details.load),
+    usage: nodeUsage(result, seen.node, details.load),
     links: (valueOf(facts.links) ?? [])
       .filter(({ physical }) => physical)
       .map(({ name, mac, up }) => ({ name, mac, word: up ? 'up' : 'down', tone: up ? 'good' : 'idle' })),
@@ -30,7 +30,7 @@ export function nodeView(sight: PollResult, seen: NodeObservation, details: Mach
       ...serviceBadge(one),
     })),
     notes: [
-      ...sight.causes.filter(({ nodes }) => nodes.includes(seen.node)).map(causeNote),
+      ...result.causes.filter(({ nodes }) => nodes.includes(seen.node)).map(causeNote),
       ...details.unread.map((text): Note => ({ tone: 'warning', text })),
     ],
   };

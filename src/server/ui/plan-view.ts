@@ -36,19 +36,19 @@ export function planBadge({ plan, observation }: PollResult): Badge {
     : { word: 'in sync', tone: 'good' };
 }
 
-export const planView = perObject((sight: PollResult): PlanView => {
-  const { plan, spec: cluster, observation } = sight;
-  const scene: PlanViewInput = { plan, cluster, observation, isVerbose: true };
+export const planView = perObject((result: PollResult): PlanView => {
+  const { plan, spec: cluster, observation } = result;
+  const input: PlanViewInput = { plan, cluster, observation, isVerbose: true };
   const hasSteps = plan.steps.length > 0;
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
   return {
-    headline: headlineOf(scene),
-    tone: planBadge(sight).tone,
+    headline: headlineOf(input),
+    tone: planBadge(result).tone,
     duration: hasSteps ? roughDuration(plan.estimateMs) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
-    outcomes: outcomeRows(scene).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
-    risks: riskSections(scene),
-    differences: differencesOf(scene),
+    outcomes: outcomeRows(input).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
+    risks: riskSections(input),
+    differences: differencesOf(input),
     steps: plan.steps.map((step, index) => ({
       number: index + 1,
       node: step.node ?? 'cluster',
@@ -62,9 +62,9 @@ export const planView = perObject((sight: PollResult): PlanView => {
   };
 });
 
-function headlineOf(scene: PlanViewInput): string {
-  if (scene.plan.steps.length > 0) return planHeadline(scene).replace(/^./, (first) => first.toUpperCase());
-  return isEmpty(scene.plan) ? emptyPlanText(scene) : 'Nothing runs now, but the cluster differs from the file.';
+function headlineOf(input: PlanViewInput): string {
+  if (input.plan.steps.length > 0) return planHeadline(input).replace(/^./, (first) => first.toUpperCase());
+  return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
 }
 
 function impactTone(impact: Impact): Tone {
@@ -72,16 +72,16 @@ function impactTone(impact: Impact): Tone {
   return impact === 'destroys' || impact === 'reinstall' ? 'bad' : 'warning';
 }
 
-function riskSections(scene: PlanViewInput): PlanView['risks'] {
-  const { plan } = scene;
-  const risks = risksOf(scene);
+function riskSections(input: PlanViewInput): PlanView['risks'] {
+  const { plan } = input;
+  const risks = risksOf(input);
   const rows = (own: readonly RiskRow[]): readonly Row[] => own.map(({ label, text, note }) => ({ label, text, note }));
   const sentences = (texts: readonly string[]): readonly Row[] => rows(texts.map((text) => ({ label: '', text })));
   const held = [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, steps]) => ({
     title: `Waits for its maintenance window, ${until}`,
     tone: 'idle' as const,
     rows: rows(
-      outcomeRows({ ...scene, plan: { ...plan, steps: steps.map(({ step }) => step) } }).map(
+      outcomeRows({ ...input, plan: { ...plan, steps: steps.map(({ step }) => step) } }).map(
         ({ names, text, note }) => ({ label: names, text, note }),
       ),
     ),
@@ -110,8 +110,8 @@ export function differenceOf(difference: ConfigDifference): Difference {
   };
 }
 
-function differencesOf(scene: PlanViewInput): PlanView['differences'] {
-  const { plan, cluster, observation } = scene;
+function differencesOf(input: PlanViewInput): PlanView['differences'] {
+  const { plan, cluster, observation } = input;
   const steps = groupBy([...plan.steps, ...(plan.held ?? []).map(({ step }) => step)], ({ node }) => node);
   const changed = observation.nodes.map(({ node, facts }) => {
     const all = valueOf(facts.config)?.differences ?? [];
@@ -132,7 +132,7 @@ function differencesOf(scene: PlanViewInput): PlanView['differences'] {
   const all = [...changed, ...left].filter(({ settings }) => settings.length > 0);
   return [...groupBy(all, ({ why, settings }) => JSON.stringify([why, settings])).values()].map((alike) => ({
     nodes: namesIn(
-      scene,
+      input,
       alike.map(({ node }) => node),
     ),
     why: alike[0].why,

@@ -14,13 +14,13 @@ export function nodesToQueryForLoad({ evidence }: PollResult): readonly string[]
     .map(({ name }) => name);
 }
 
-export function usageView(sight: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
-  const { nodes } = sight.evidence;
+export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
+  const { nodes } = result.evidence;
   const text = `Load and uptime are read from ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')
-      .map(({ name }) => nodeUsage(sight, name, loads.get(name))),
+      .map(({ name }) => nodeUsage(result, name, loads.get(name))),
     notes: nodes.length > MAX_LOAD_QUERIES ? [{ tone: 'idle', text }] : [],
   };
 }

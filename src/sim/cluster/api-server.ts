@@ -74,12 +74,12 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   if (!acceptsWrites(cluster.etcd) && needsSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
-    const moment = currentClusterView(simulation, machine);
-    if (moment !== undefined) reconcilePods(simulation, machine, moment);
+    const snapshot = currentClusterView(simulation, machine);
+    if (snapshot !== undefined) reconcilePods(simulation, machine, snapshot);
   }
-  const moment = currentClusterView(simulation, machine);
-  if (moment === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
-  return request.method === 'GET' ? answerRead(moment, url) : answerWrite(simulation, machine, request, url);
+  const snapshot = currentClusterView(simulation, machine);
+  if (snapshot === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
+  return request.method === 'GET' ? answerRead(snapshot, url) : answerWrite(simulation, machine, request, url);
 }
 
 /** Whether etcd's NOSPACE alarm blocks the request. Reads and deletes still work, except that deleting a pod starts with a write. */
@@ -133,44 +133,44 @@ function versionOf(simulation: Simulation, machine: string): Readonly<Record<str
 }
 
 /** Listers for the kinds whose objects the cluster generates itself, in addition to stored ones. */
-const DERIVED: Readonly<Record<string, (moment: ClusterSnapshot) => readonly KubernetesObject[]>> = {
+const DERIVED: Readonly<Record<string, (snapshot: ClusterSnapshot) => readonly KubernetesObject[]>> = {
   nodes: nodeObjects,
-  pods: (moment) => [...podObjects(moment), ...workloadPods(moment)],
-  customresourcedefinitions: (moment) =>
-    storedObjects(moment, 'CustomResourceDefinition').map((definition) => ({
-      ...definitionStatus(definition, moment.now),
+  pods: (snapshot) => [...podObjects(snapshot), ...workloadPods(snapshot)],
+  customresourcedefinitions: (snapshot) =>
+    storedObjects(snapshot, 'CustomResourceDefinition').map((definition) => ({
+      ...definitionStatus(definition, snapshot.now),
       metadata: definition.metadata,
     })),
-  daemonsets: (moment) => [...systemWorkloads(moment), ...storedWorkloads(moment, 'DaemonSet')],
-  deployments: (moment) => storedWorkloads(moment, 'Deployment'),
+  daemonsets: (snapshot) => [...systemWorkloads(snapshot), ...storedWorkloads(snapshot, 'DaemonSet')],
+  deployments: (snapshot) => storedWorkloads(snapshot, 'Deployment'),
   jobs: jobObjects,
   apiservices: apiServices,
   endpointslices: endpointSlices,
   poddisruptionbudgets: budgetObjects,
   storageclasses: storageClasses,
-  statefulsets: (moment) => storedWorkloads(moment, 'StatefulSet'),
-  leases: (moment) => [...leaseObjects(moment), ...storedObjects(moment, 'Lease')],
+  statefulsets: (snapshot) => storedWorkloads(snapshot, 'StatefulSet'),
+  leases: (snapshot) => [...leaseObjects(snapshot), ...storedObjects(snapshot, 'Lease')],
   events: eventObjects,
-  namespaces: (moment) => [
+  namespaces: (snapshot) => [
     ...['default', 'kube-node-lease', 'kube-public', 'kube-system'].map((name) => ({
       apiVersion: 'v1',
       kind: 'Namespace',
-      metadata: { name, creationTimestamp: timeText(moment.cluster.kubernetes.manifestsAppliedAt ?? 0) },
+      metadata: { name, creationTimestamp: timeText(snapshot.cluster.kubernetes.manifestsAppliedAt ?? 0) },
       status: { phase: 'Active' },
     })),
-    ...storedObjects(moment, 'Namespace'),
+    ...storedObjects(snapshot, 'Namespace'),
   ],
 };
 
-function answerRead(moment: ClusterSnapshot, url: URL): ApiReply {
-  const kinds = servedKinds(moment.cluster, moment.now);
+function answerRead(snapshot: ClusterSnapshot, url: URL): ApiReply {
+  const kinds = servedKinds(snapshot.cluster, snapshot.now);
   const discovery = answerDiscovery(url.pathname, kinds);
   if (discovery !== undefined) return json(200, discovery);
-  const log = servedByKubelet(moment, url.pathname);
+  const log = servedByKubelet(snapshot, url.pathname);
   if (log !== undefined)
     return 'text' in log ? { status: 200, contentType: 'text/plain', body: log.text } : status(500, '', log.failure);
   const path = parseObjectPath(decodeURIComponent(url.pathname), kinds);
-  const found = path === undefined ? undefined : objectsOf(moment, path.kind);
+  const found = path === undefined ? undefined : objectsOf(snapshot, path.kind);
   if (path === undefined || found === undefined)
     return status(404, 'NotFound', 'the server could not find the requested resource');
   const { kind, namespace, name } = path;
@@ -182,33 +182,34 @@ function answerRead(moment: ClusterSnapshot, url: URL): ApiReply {
       selector(object.metadata.labels ?? {}) &&
       fields(object),
   );
-  if (name === undefined) return answerList(moment, kind, all, url.searchParams);
+  if (name === undefined) return answerList(snapshot, kind, all, url.searchParams);
   const object = all.find((candidate) => candidate.metadata.name === name);
   return object === undefined ? status(404, 'NotFound', `${kind.plural} "${name}" not found`) : json(200, object);
 }
 
 function answerList(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   kind: ObjectKind,
   all: readonly KubernetesObject[],
   query: URLSearchParams,
 ): ApiReply {
   // Only a plain list with a limit is cheap enough to be passed on to etcd.
   const needsCache = !query.has('limit') || query.has('labelSelector') || query.has('fieldSelector');
-  if (needsCache && isCacheCold(moment.cluster, kind, moment.now))
+  if (needsCache && isCacheCold(snapshot.cluster, kind, snapshot.now))
     return { ...status(429, 'TooManyRequests', 'storage is (re)initializing'), retryAfterMs: 1_000 };
-  const page = pageOf(all, query, moment.now);
+  const page = pageOf(all, query, snapshot.now);
   if (page.kind === 'refused') return status(page.code, page.reason, page.message);
-  const metadata = { resourceVersion: String(moment.cluster.kubernetes.resourceVersion), continue: page.next };
+  const metadata = { resourceVersion: String(snapshot.cluster.kubernetes.resourceVersion), continue: page.next };
   return json(200, { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata, items: page.items });
 }
 
 /** Undefined for a kind that does not exist in this cluster. */
-function objectsOf(moment: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
-  if (kind.apiVersion.startsWith('longhorn.io/') && kind.plural === 'nodes') return longhornNodes(moment);
-  if (kind.apiVersion.startsWith('metrics.k8s.io/')) return nodeMetrics(moment);
+function objectsOf(snapshot: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
+  if (kind.apiVersion.startsWith('longhorn.io/') && kind.plural === 'nodes') return longhornNodes(snapshot);
+  if (kind.apiVersion.startsWith('metrics.k8s.io/')) return nodeMetrics(snapshot);
   return (
-    DERIVED[kind.plural]?.(moment) ?? storedObjects(moment, kind.kind).map((object) => withSyncStatus(object, moment))
+    DERIVED[kind.plural]?.(snapshot) ??
+    storedObjects(snapshot, kind.kind).map((object) => withSyncStatus(object, snapshot))
   );
 }
 
@@ -263,8 +264,8 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   if (conflict !== undefined) return conflict;
   if (method === 'DELETE' && path.kind.kind === 'Pod') {
     const { namespace = 'default', name = '' } = path;
-    const moment = currentClusterView(simulation, machine);
-    const pod = (moment === undefined ? [] : workloadPods(moment)).find(
+    const snapshot = currentClusterView(simulation, machine);
+    const pod = (snapshot === undefined ? [] : workloadPods(snapshot)).find(
       ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
     );
     simulation.act(machine, (turn) => {
@@ -316,14 +317,14 @@ function answerHelm(simulation: Simulation, machine: string, body: string): ApiR
 
 function evict(simulation: Simulation, machine: string, pathname: string, body: string): ApiReply {
   const [, namespace = '', name = ''] = /\/namespaces\/([^/]+)\/pods\/([^/]+)\/eviction$/.exec(pathname) ?? [];
-  const moment = currentClusterView(simulation, machine);
-  const pods = moment === undefined ? [] : [...podObjects(moment), ...workloadPods(moment)];
+  const snapshot = currentClusterView(simulation, machine);
+  const pods = snapshot === undefined ? [] : [...podObjects(snapshot), ...workloadPods(snapshot)];
   const pod = pods.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
-  if (moment === undefined || pod === undefined) return status(404, 'NotFound', `pods "${name}" not found`);
+  if (snapshot === undefined || pod === undefined) return status(404, 'NotFound', `pods "${name}" not found`);
   const uid = textAt(parseBody(body), 'deleteOptions', 'preconditions', 'uid');
   if (uid !== undefined && uid !== pod.metadata['uid'])
     return status(409, 'Conflict', `pods "${name}": the UID in the precondition does not match the UID in record`);
-  const refusal = evictionRefusal(moment, pod);
+  const refusal = evictionRefusal(snapshot, pod);
   if (refusal === undefined) {
     simulation.act(machine, (turn) => deletePod(turn, namespace, name));
     return json(201, { kind: 'Status', apiVersion: 'v1', status: 'Success', code: 201 });
@@ -399,10 +400,10 @@ function patchNode(simulation: Simulation, machine: string, url: URL, body: stri
   if (!editNode(simulation, name, patch.data, manager)) return status(404, 'NotFound', `nodes "${name}" not found`);
   const { cluster } = simulation.view(machine);
   if (cluster === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
-  const moment = { world: simulation.world(), now: simulation.clock.now(), latencies: simulation.latencies };
+  const snapshot = { world: simulation.world(), now: simulation.clock.now(), latencies: simulation.latencies };
   return json(
     200,
-    nodeObjects({ ...moment, cluster }).find((node) => node.metadata.name === name),
+    nodeObjects({ ...snapshot, cluster }).find((node) => node.metadata.name === name),
   );
 }
 

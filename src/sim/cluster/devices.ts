@@ -10,9 +10,9 @@ const PLUGINS = [
   { image: 'gpu-operator', resource: 'nvidia.com/gpu', extension: 'nvidia-container-toolkit' },
 ] as const;
 
-export function devicesOf(moment: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
+export function devicesOf(snapshot: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
   const images = ['DaemonSet', 'Deployment']
-    .flatMap((kind) => objectsOfKind(moment, kind))
+    .flatMap((kind) => objectsOfKind(snapshot, kind))
     .map((set) => textAt(listAt(set, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '');
   return Object.fromEntries(
     PLUGINS.flatMap(({ image, resource, extension }) =>
@@ -25,18 +25,18 @@ export function devicesOf(moment: ClusterSnapshot, node: KubernetesNode): Readon
 }
 
 /** The labels set by the node-feature-discovery that comes with NVIDIA's operator. */
-export function discoveredLabels(moment: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
-  const isThere = objectsOfKind(moment, 'Deployment').some(
+export function discoveredLabels(snapshot: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
+  const isThere = objectsOfKind(snapshot, 'Deployment').some(
     (object) => textAt(object, 'metadata', 'name') === 'gpu-operator',
   );
-  return isThere && 'nvidia.com/gpu' in devicesOf(moment, node)
+  return isThere && 'nvidia.com/gpu' in devicesOf(snapshot, node)
     ? { 'feature.node.kubernetes.io/pci-10de.present': 'true' }
     : {};
 }
 
 /** Resource names that contain a slash count as devices. */
-export function hasDevicesFor(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
-  const offered = devicesOf(moment, node);
+export function hasDevicesFor(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
+  const offered = devicesOf(snapshot, node);
   const wanted = listAt(pod, 'spec', 'containers').flatMap((container) =>
     Object.keys(treeAt(container, 'resources', 'limits')),
   );
@@ -44,11 +44,11 @@ export function hasDevicesFor(moment: ClusterSnapshot, pod: Tree, node: Kubernet
 }
 
 /** Undefined if metrics-server is not installed, since nothing then serves the metrics API. */
-export function nodeMetrics(moment: ClusterSnapshot): readonly KubernetesObject[] | undefined {
-  if (!objectsOfKind(moment, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
+export function nodeMetrics(snapshot: ClusterSnapshot): readonly KubernetesObject[] | undefined {
+  if (!objectsOfKind(snapshot, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
     return undefined;
-  return Object.values(moment.cluster.kubernetes.nodes)
-    .filter((node) => readinessOf(node, moment.now, moment.latencies.nodeMonitorGrace) === 'True')
+  return Object.values(snapshot.cluster.kubernetes.nodes)
+    .filter((node) => readinessOf(node, snapshot.now, snapshot.latencies.nodeMonitorGrace) === 'True')
     .map(({ name }) => ({ metadata: { name }, usage: { cpu: '100m', memory: '1Gi' } }));
 }
 

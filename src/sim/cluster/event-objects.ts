@@ -7,19 +7,19 @@ import { seededUuid } from '../seeded.ts';
 import type { KubernetesNode } from './kubernetes.ts';
 import { isUnderPressure, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
-export function eventObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return Object.values(moment.cluster.kubernetes.nodes).flatMap((node) => eventsOf(node, moment));
+export function eventObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return Object.values(snapshot.cluster.kubernetes.nodes).flatMap((node) => eventsOf(node, snapshot));
 }
 
-function eventsOf(node: KubernetesNode, moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const machine = moment.world.machines[node.machine];
+function eventsOf(node: KubernetesNode, snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const machine = snapshot.world.machines[node.machine];
   const load = machine?.imageLoad;
   if (machine === undefined || load === undefined) return [];
-  const isPressed = isUnderPressure(node, moment);
+  const isPressed = isUnderPressure(node, snapshot);
   const { sizeBytes, usedBytes } = imageSpace(machine);
   const used = `${Math.round((usedBytes / sizeBytes) * 100)}% of ${(sizeBytes / 2 ** 30).toFixed(1)} GiB used`;
   const about = { kind: 'Node', name: node.name };
-  const event = eventMaker(moment, node, load.since);
+  const event = eventMaker(snapshot, node, load.since);
   return [
     ...(load.pulling === undefined
       ? []
@@ -63,7 +63,7 @@ interface EventText {
 }
 
 function eventMaker(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   node: KubernetesNode,
   since: number,
 ): (event: EventText) => KubernetesObject {
@@ -71,7 +71,7 @@ function eventMaker(
     apiVersion: 'v1',
     kind: 'Event',
     metadata: {
-      name: `${about.name}.${seededUuid(moment.world.seed, `event/${node.name}/${reason}`).slice(0, 8)}`,
+      name: `${about.name}.${seededUuid(snapshot.world.seed, `event/${node.name}/${reason}`).slice(0, 8)}`,
       namespace: about.namespace ?? 'default',
     },
     involvedObject: about,
@@ -80,7 +80,7 @@ function eventMaker(
     type: reason === 'Pulling' || reason === 'NodeHasDiskPressure' ? 'Normal' : 'Warning',
     source: { component: 'kubelet', host: node.name },
     firstTimestamp: timeText(since),
-    lastTimestamp: timeText(moment.now),
+    lastTimestamp: timeText(snapshot.now),
     count,
   });
 }

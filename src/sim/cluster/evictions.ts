@@ -11,20 +11,20 @@ import { podObjects } from './system-pods.ts';
 import { markTerminating, isDeleting, scaleOf, workloadPods } from './workloads.ts';
 
 /** The budgets, with the status that the disruption controller computes. */
-export function budgetObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const pods = [...podObjects(moment), ...workloadPods(moment)];
+export function budgetObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const pods = [...podObjects(snapshot), ...workloadPods(snapshot)];
   const ready = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod));
-  return storedObjects(moment, 'PodDisruptionBudget')
+  return storedObjects(snapshot, 'PodDisruptionBudget')
     .filter(
       (budget) =>
-        !isLifted(moment, budget, { guarded: pods.filter((pod) => budgetSelectsPod(budget, pod)), ready, all: pods }),
+        !isLifted(snapshot, budget, { guarded: pods.filter((pod) => budgetSelectsPod(budget, pod)), ready, all: pods }),
     )
-    .map((budget) => ({ ...budget, status: statusOf(moment, budget, pods) }));
+    .map((budget) => ({ ...budget, status: statusOf(snapshot, budget, pods) }));
 }
 
-function statusOf(moment: ClusterSnapshot, budget: KubernetesObject, all: readonly KubernetesObject[]): Tree {
+function statusOf(snapshot: ClusterSnapshot, budget: KubernetesObject, all: readonly KubernetesObject[]): Tree {
   const pods = all.filter((pod) => budgetSelectsPod(budget, pod));
-  const expected = expectedPods(moment, budget, pods);
+  const expected = expectedPods(snapshot, budget, pods);
   const currentHealthy = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod)).length;
   const observedGeneration = numberAt(budget, 'metadata', 'generation') ?? 1;
   const condition = (reason: string, message = ''): readonly Tree[] => [
@@ -34,7 +34,7 @@ function statusOf(moment: ClusterSnapshot, budget: KubernetesObject, all: readon
       reason,
       message,
       observedGeneration,
-      lastTransitionTime: timeText(moment.now),
+      lastTransitionTime: timeText(snapshot.now),
     },
   ];
   if (typeof expected === 'string')
@@ -60,7 +60,7 @@ function statusOf(moment: ClusterSnapshot, budget: KubernetesObject, all: readon
 
 /** The pod count for a numeric `minAvailable`, otherwise the controllers' total scale. A string is an error message. */
 function expectedPods(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   budget: KubernetesObject,
   pods: readonly KubernetesObject[],
 ): number | string {
@@ -70,7 +70,7 @@ function expectedPods(
     const [owner] = listAt(pod, 'metadata', 'ownerReferences');
     const uid = textAt(owner, 'uid');
     if (uid === undefined) continue;
-    const scale = scaleOf(moment, owner);
+    const scale = scaleOf(snapshot, owner);
     if (scale === undefined)
       return `${(textAt(owner, 'kind') ?? '').toLowerCase()}s.apps does not implement the scale subresource`;
     scales.set(uid, scale);
@@ -126,10 +126,10 @@ export interface Refusal {
 }
 
 /** Returns undefined if the pod may be evicted. */
-export function evictionRefusal(moment: ClusterSnapshot, pod: KubernetesObject): Refusal | undefined {
+export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject): Refusal | undefined {
   if (isDeleting(pod) || ['Succeeded', 'Failed', 'Pending'].includes(textAt(pod, 'status', 'phase') ?? ''))
     return undefined;
-  const budgets = budgetObjects(moment).filter((budget) => budgetSelectsPod(budget, pod));
+  const budgets = budgetObjects(snapshot).filter((budget) => budgetSelectsPod(budget, pod));
   if (budgets.length > 1)
     return {
       code: 500,

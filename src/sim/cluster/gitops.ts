@@ -8,9 +8,9 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 const SYNC_MS = 30_000;
 
-export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot): KubernetesObject {
+export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
-  const isSynced = moment.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
+  const isSynced = snapshot.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
   // Argo CD and Flux both handle a sync request immediately.
   const { 'argocd.argoproj.io/refresh': _, ...annotations } = treeAt(object, 'metadata', 'annotations');
   const lastHandledReconcileAt = annotations['reconcile.fluxcd.io/requestedAt'];
@@ -30,7 +30,7 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot
     message,
     observedGeneration,
   });
-  const failure = kind === 'GitRepository' ? fetchFailure(object, moment) : sourceFailure(object, moment);
+  const failure = kind === 'GitRepository' ? fetchFailure(object, snapshot) : sourceFailure(object, snapshot);
   if (isSynced && failure === undefined)
     return {
       ...object,
@@ -49,9 +49,9 @@ export function withSyncStatus(object: KubernetesObject, moment: ClusterSnapshot
 }
 
 /** The error from fetching the repository, if any. Hosts under `.invalid` never resolve (RFC 6761). */
-function fetchFailure(repository: KubernetesObject, moment: ClusterSnapshot): string | undefined {
+function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): string | undefined {
   const url = textAt(repository, 'spec', 'url') ?? '';
-  const secret = named(moment, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));
+  const secret = named(snapshot, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));
   const data = treeAt(secret, 'data');
   const lacking = url.startsWith('ssh://') ? ['identity', 'known_hosts'].find((key) => !(key in data)) : undefined;
   if (lacking !== undefined) return `invalid 'ssh' auth option: '${lacking}' is required`;
@@ -59,18 +59,18 @@ function fetchFailure(repository: KubernetesObject, moment: ClusterSnapshot): st
   return host && `failed to checkout and determine revision: lookup ${host}: no such host`;
 }
 
-function sourceFailure(kustomization: KubernetesObject, moment: ClusterSnapshot): string | undefined {
-  const source = named(moment, 'GitRepository', kustomization, textAt(kustomization, 'spec', 'sourceRef', 'name'));
-  return source && fetchFailure(source, moment) && 'Source artifact not found, retrying in 30s';
+function sourceFailure(kustomization: KubernetesObject, snapshot: ClusterSnapshot): string | undefined {
+  const source = named(snapshot, 'GitRepository', kustomization, textAt(kustomization, 'spec', 'sourceRef', 'name'));
+  return source && fetchFailure(source, snapshot) && 'Source artifact not found, retrying in 30s';
 }
 
 function named(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   kind: string,
   beside: KubernetesObject,
   name = '',
 ): KubernetesObject | undefined {
-  return storedObjects(moment, kind).find(
+  return storedObjects(snapshot, kind).find(
     ({ metadata }) => metadata.name === name && metadata.namespace === beside.metadata.namespace,
   );
 }

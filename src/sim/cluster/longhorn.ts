@@ -9,9 +9,9 @@ import { storedObjects } from './manifests.ts';
 import { isUnderPressure, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
 /** The stored StorageClasses, plus the one that Longhorn's driver creates from its ConfigMap. */
-export function storageClasses(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const own = storedObjects(moment, 'Deployment').some(({ metadata }) => metadata.name === 'longhorn-driver-deployer')
-    ? storedObjects(moment, 'ConfigMap').find(({ metadata }) => metadata.name === 'longhorn-storageclass')
+export function storageClasses(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const own = storedObjects(snapshot, 'Deployment').some(({ metadata }) => metadata.name === 'longhorn-driver-deployer')
+    ? storedObjects(snapshot, 'ConfigMap').find(({ metadata }) => metadata.name === 'longhorn-storageclass')
     : undefined;
   const provisioner = own === undefined ? undefined : 'driver.longhorn.io';
   const made = {
@@ -20,26 +20,26 @@ export function storageClasses(moment: ClusterSnapshot): readonly KubernetesObje
     metadata: { name: 'longhorn', uid: `${own?.metadata.uid ?? ''}-class` },
     provisioner,
   };
-  return [...storedObjects(moment, 'StorageClass'), ...(own === undefined ? [] : [made])];
+  return [...storedObjects(snapshot, 'StorageClass'), ...(own === undefined ? [] : [made])];
 }
 
 /** Undefined if Longhorn is not installed, since its kinds then do not exist. */
-export function longhornNodes(moment: ClusterSnapshot): readonly KubernetesObject[] | undefined {
-  const manager = storedObjects(moment, 'DaemonSet').find(({ metadata }) => metadata.name === 'longhorn-manager');
+export function longhornNodes(snapshot: ClusterSnapshot): readonly KubernetesObject[] | undefined {
+  const manager = storedObjects(snapshot, 'DaemonSet').find(({ metadata }) => metadata.name === 'longhorn-manager');
   if (manager === undefined) return undefined;
   const { namespace = 'default' } = manager.metadata;
-  return Object.values(moment.cluster.kubernetes.nodes).map((node) => longhornNode(moment, node, namespace));
+  return Object.values(snapshot.cluster.kubernetes.nodes).map((node) => longhornNode(snapshot, node, namespace));
 }
 
-function longhornNode(moment: ClusterSnapshot, node: KubernetesNode, namespace: string): KubernetesObject {
-  const trouble = notReadyReason(moment, node);
+function longhornNode(snapshot: ClusterSnapshot, node: KubernetesNode, namespace: string): KubernetesObject {
+  const trouble = notReadyReason(snapshot, node);
   const condition = (type: string, reason = '', message = ''): Readonly<Record<string, string>> => ({
     type,
     status: trouble === undefined ? 'True' : 'False',
     reason: trouble === undefined ? '' : reason,
     message: trouble === undefined ? '' : message,
   });
-  const disks = disksOf(moment, node).map((path, index) => {
+  const disks = disksOf(snapshot, node).map((path, index) => {
     const name = `default-disk-${index + 1}`;
     const waits = (what: string): string => `Waiting for disk ${name} (${path}) on node ${node.name} to be ${what}`;
     const conditions = [
@@ -60,15 +60,15 @@ function longhornNode(moment: ClusterSnapshot, node: KubernetesNode, namespace: 
 }
 
 function notReadyReason(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   node: KubernetesNode,
 ): { readonly reason: string; readonly message: string } | undefined {
-  if (isUnderPressure(node, moment))
+  if (isUnderPressure(node, snapshot))
     return {
       reason: 'KubernetesNodePressure',
       message: `Kubernetes node ${node.name} has pressure: KubeletHasDiskPressure, kubelet has disk pressure`,
     };
-  if (readinessOf(node, moment.now, moment.latencies.nodeMonitorGrace) === 'True') return undefined;
+  if (readinessOf(node, snapshot.now, snapshot.latencies.nodeMonitorGrace) === 'True') return undefined;
   return { reason: 'KubernetesNodeNotReady', message: `Kubernetes node ${node.name} not ready: NodeStatusUnknown` };
 }
 

@@ -75,8 +75,8 @@ function owned(object: Tree): Tree {
 }
 
 /** The stored objects of a kind, sorted by namespace and name. */
-export function storedObjects(moment: ClusterSnapshot, kind: string): readonly KubernetesObject[] {
-  return Object.entries(moment.cluster.kubernetes.written)
+export function storedObjects(snapshot: ClusterSnapshot, kind: string): readonly KubernetesObject[] {
+  return Object.entries(snapshot.cluster.kubernetes.written)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .flatMap(([, object]) => {
       const name = textAt(object, 'metadata', 'name');

@@ -22,23 +22,23 @@ export interface ObjectMeta {
   readonly [key: string]: unknown;
 }
 
-export function nodeObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return Object.values(moment.cluster.kubernetes.nodes)
+export function nodeObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return Object.values(snapshot.cluster.kubernetes.nodes)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .map((node) => nodeObject(node, moment));
+    .map((node) => nodeObject(node, snapshot));
 }
 
-function nodeObject(node: KubernetesNode, moment: ClusterSnapshot): KubernetesObject {
-  const { now, latencies, world, cluster } = moment;
+function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): KubernetesObject {
+  const { now, latencies, world, cluster } = snapshot;
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   const definition = world.machines[node.machine]?.definition;
   const resources = {
     cpu: String(definition?.cores ?? 4),
     memory: `${Math.round((definition?.memoryBytes ?? 0) / 1024)}Ki`,
     pods: world.machines[node.machine]?.run?.following['kubelet']?.maxPods ?? '110',
-    ...devicesOf(moment, node),
+    ...devicesOf(snapshot, node),
   };
-  const isPressed = definition !== undefined && isUnderPressure(node, moment);
+  const isPressed = definition !== undefined && isUnderPressure(node, snapshot);
   const taints = taintsOf(node, readiness, isPressed);
   return {
     apiVersion: 'v1',
@@ -48,7 +48,7 @@ function nodeObject(node: KubernetesNode, moment: ClusterSnapshot): KubernetesOb
       uid: node.uid,
       resourceVersion: String(cluster.kubernetes.resourceVersion),
       creationTimestamp: timeText(node.registeredAt),
-      labels: { ...node.labels, ...discoveredLabels(moment, node) },
+      labels: { ...node.labels, ...discoveredLabels(snapshot, node) },
       annotations: { ...node.annotations, ...ownershipOf(node) },
       managedFields: managedFieldsOf(node),
     },
@@ -66,7 +66,7 @@ function nodeObject(node: KubernetesNode, moment: ClusterSnapshot): KubernetesOb
       capacity: resources,
       allocatable: resources,
       conditions: nodeConditions(node, { readiness, isPressed, now }),
-      nodeInfo: nodeInfo(node, moment),
+      nodeInfo: nodeInfo(node, snapshot),
     },
   };
 }
@@ -209,15 +209,15 @@ function taintsOf(
   return [...own, ...cordon, ...unready, ...pressure];
 }
 
-export function leaseObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return Object.values(moment.cluster.kubernetes.nodes).map((node) => ({
+export function leaseObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return Object.values(snapshot.cluster.kubernetes.nodes).map((node) => ({
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: { name: node.name, namespace: 'kube-node-lease' },
     spec: {
       holderIdentity: node.name,
       leaseDurationSeconds: 40,
-      renewTime: new Date(node.isKubeletUp ? moment.now : node.heardAt).toISOString().replace('Z', '000Z'),
+      renewTime: new Date(node.isKubeletUp ? snapshot.now : node.heardAt).toISOString().replace('Z', '000Z'),
     },
   }));
 }
@@ -235,7 +235,7 @@ export interface PodOptions {
 }
 
 export function podObject(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   node: KubernetesNode | undefined,
   options: PodOptions,
 ): KubernetesObject {
@@ -247,10 +247,10 @@ export function podObject(
     metadata: {
       name: options.name,
       namespace: options.namespace ?? 'kube-system',
-      uid: seededUuid(moment.world.seed, `pod/${options.name}`),
+      uid: seededUuid(snapshot.world.seed, `pod/${options.name}`),
       labels: options.labels,
       annotations: options.annotations ?? {},
-      ...(options.daemonSet === undefined ? {} : { ownerReferences: [daemonSetOwner(moment, options.daemonSet)] }),
+      ...(options.daemonSet === undefined ? {} : { ownerReferences: [daemonSetOwner(snapshot, options.daemonSet)] }),
     },
     spec: {
       ...(node === undefined ? {} : { nodeName: node.name }),

@@ -8,16 +8,16 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** `guarded`: the budget's pods. `ready`: all ready pods. `all`: every pod, including terminating ones. */
 export function isLifted(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   budget: KubernetesObject,
   pods: Readonly<Record<'guarded' | 'ready' | 'all', readonly KubernetesObject[]>>,
 ): boolean {
   const selector = textMapAt(budget, 'spec', 'selector', 'matchLabels');
   const node = nodeOf(pods.guarded[0]);
-  const isCordoned = (name: string): boolean => moment.cluster.kubernetes.nodes[name]?.unschedulable === true;
+  const isCordoned = (name: string): boolean => snapshot.cluster.kubernetes.nodes[name]?.unschedulable === true;
   if (!isCordoned(node)) return false;
   if (selector['longhorn.io/component'] === 'instance-manager')
-    return !pods.all.some((pod) => nodeOf(pod) === node && hasClaim(pod)) && !hasLastReplica(moment, node);
+    return !pods.all.some((pod) => nodeOf(pod) === node && hasClaim(pod)) && !hasLastReplica(snapshot, node);
   return (
     selector['cnpg.io/instanceRole'] === 'primary' &&
     pods.ready.some(
@@ -39,8 +39,8 @@ function hasClaim(pod: KubernetesObject): boolean {
   );
 }
 
-function hasLastReplica(moment: ClusterSnapshot, node: string): boolean {
-  const healthy = storedObjects(moment, 'Replica')
+function hasLastReplica(snapshot: ClusterSnapshot, node: string): boolean {
+  const healthy = storedObjects(snapshot, 'Replica')
     .filter((replica) => textAt(replica, 'spec', 'healthyAt') && !textAt(replica, 'spec', 'failedAt'))
     .map((replica) => ({ volume: textAt(replica, 'spec', 'volumeName'), at: textAt(replica, 'spec', 'nodeID') }));
   return healthy.some(({ volume }) => healthy.every((other) => other.volume !== volume || other.at === node));

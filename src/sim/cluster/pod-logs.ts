@@ -7,20 +7,20 @@ import { helmArgsOf, helmOutput } from './helm.ts';
 
 /** A pod's log, or the kubelet's health. Undefined for other paths, and for a pod that is on no node. */
 export function servedByKubelet(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   pathname: string,
 ): { readonly text: string } | { readonly failure: string } | undefined {
   const [, namespace, name] = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/log$/.exec(pathname) ?? [];
   const [, proxied] = /^\/api\/v1\/nodes\/([^/]+)\/proxy\/healthz$/.exec(pathname) ?? [];
   if (name === undefined && proxied === undefined) return undefined;
-  const pod = storedObjects(moment, 'Pod').find(
+  const pod = storedObjects(snapshot, 'Pod').find(
     ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
   );
-  const node = moment.cluster.kubernetes.nodes[proxied ?? textAt(pod, 'spec', 'nodeName') ?? ''];
+  const node = snapshot.cluster.kubernetes.nodes[proxied ?? textAt(pod, 'spec', 'nodeName') ?? ''];
   if (node === undefined) return undefined;
   if (pod === undefined && !node.isKubeletUp)
     return { failure: `dial tcp ${node.addresses[0]}:10250: connect: connection refused` };
-  if (hasServingCertificate(moment, node.machine))
+  if (hasServingCertificate(snapshot, node.machine))
     return { text: pod === undefined ? 'ok' : `${linesOf(pod).join('\n')}\n` };
   return {
     failure: `Get "https://${node.addresses[0] ?? name}:10250/containerLogs": remote error: tls: internal error`,
@@ -28,8 +28,8 @@ export function servedByKubelet(
 }
 
 /** The file at this path of the node, in the format of the CRI. */
-export function logFile(moment: ClusterSnapshot, node: string, path: string): string | undefined {
-  const pod = storedObjects(moment, 'Pod').find((one) => {
+export function logFile(snapshot: ClusterSnapshot, node: string, path: string): string | undefined {
+  const pod = storedObjects(snapshot, 'Pod').find((one) => {
     const { namespace = '', name, uid } = one.metadata;
     const container = textAt(listAt(one, 'spec', 'containers')[0], 'name') ?? '';
     return (
@@ -37,7 +37,7 @@ export function logFile(moment: ClusterSnapshot, node: string, path: string): st
       path === `/var/log/pods/${namespace}_${name}_${String(uid)}/${container}/0.log`
     );
   });
-  const time = new Date(moment.now).toISOString();
+  const time = new Date(snapshot.now).toISOString();
   const entries = (line: string): readonly string[] =>
     (line.match(PART) ?? ['']).map(
       (part, index, all) => `${time} stdout ${index === all.length - 1 ? 'F' : 'P'} ${part}\n`,
@@ -49,13 +49,13 @@ export function logFile(moment: ClusterSnapshot, node: string, path: string): st
 const PART = /.{1,128}/g;
 
 /** A kubelet that requests its serving certificate from the cluster has none until an approver runs, which needs the pod network. */
-function hasServingCertificate(moment: ClusterSnapshot, machine: string): boolean {
-  const { extraArgs, rest } = moment.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
+function hasServingCertificate(snapshot: ClusterSnapshot, machine: string): boolean {
+  const { extraArgs, rest } = snapshot.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
   const asks =
     extraArgs?.['rotate-server-certificates'] === 'true' ||
     ['extraConfig', 'config'].some((key) => at(rest, key, 'serverTLSBootstrap') === true);
-  const hasApprover = storedObjects(moment, 'Deployment').some(({ metadata }) => metadata.name.includes('approver'));
-  return !asks || (hasApprover && moment.cluster.kubernetes.cniInstalledAt !== undefined);
+  const hasApprover = storedObjects(snapshot, 'Deployment').some(({ metadata }) => metadata.name.includes('approver'));
+  return !asks || (hasApprover && snapshot.cluster.kubernetes.cniInstalledAt !== undefined);
 }
 
 function linesOf(pod: KubernetesObject): readonly string[] {

@@ -7,10 +7,10 @@ import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
-export function probeStatus(moment: ClusterSnapshot, { metadata }: KubernetesObject): Tree {
+export function probeStatus(snapshot: ClusterSnapshot, { metadata }: KubernetesObject): Tree {
   if (metadata.labels?.['ichor.dev/probe'] === undefined) return {};
-  const hasProxy = storedObjects(moment, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
-  const hasDns = storedObjects(moment, 'Pod').some(
+  const hasProxy = storedObjects(snapshot, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
+  const hasDns = storedObjects(snapshot, 'Pod').some(
     (pod) => textAt(pod, 'metadata', 'labels', 'k8s-app') === 'kube-dns',
   );
   const message = `${hasProxy ? '' : 'failed service\n'}${hasDns ? '' : 'failed dns\n'}`;

@@ -7,9 +7,9 @@ import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Picks the least loaded node that fits. Undefined if none fits, so the pod stays Pending. `pods` lists all existing pods. */
-export function schedulePod(moment: ClusterSnapshot, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
-  const fitting = Object.values(moment.cluster.kubernetes.nodes).filter(
-    (node) => mayRunOn(moment, pod, node) && hasRoom(moment, pod, node, pods),
+export function schedulePod(snapshot: ClusterSnapshot, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
+  const fitting = Object.values(snapshot.cluster.kubernetes.nodes).filter(
+    (node) => mayRunOn(snapshot, pod, node) && hasRoom(snapshot, pod, node, pods),
   );
   const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
   const loadOf = ({ name }: KubernetesNode): number =>
@@ -22,13 +22,13 @@ export function schedulePod(moment: ClusterSnapshot, pod: Tree, pods: readonly T
   return fitting.toSorted((one, other) => loadOf(one) - loadOf(other) || (one.name < other.name ? -1 : 1))[0];
 }
 
-function mayRunOn(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
-  const pinned = hostsOfVolumes(moment, pod);
+function mayRunOn(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
+  const pinned = hostsOfVolumes(snapshot, pod);
   return (
-    isUpFor(moment, pod, node) &&
+    isUpFor(snapshot, pod, node) &&
     !node.unschedulable &&
-    hasDevicesFor(moment, pod, node) &&
-    hasProvisioners(moment, pod, node) &&
+    hasDevicesFor(snapshot, pod, node) &&
+    hasProvisioners(snapshot, pod, node) &&
     pinned.every((host) => host === node.labels['kubernetes.io/hostname']) &&
     matchesPlacement(pod, node)
   );
@@ -66,34 +66,34 @@ const NODE_PLUGINS: Readonly<Record<string, string>> = {
 };
 
 /** A pod cannot start if a claim's StorageClass is missing, or if the node lacks that class's CSI plugin. */
-function hasProvisioners(moment: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
+function hasProvisioners(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const mounts = (storageClass: KubernetesObject): boolean =>
-    storedObjects(moment, 'DaemonSet')
+    storedObjects(snapshot, 'DaemonSet')
       .filter(({ metadata }) => metadata.name === NODE_PLUGINS[textAt(storageClass, 'provisioner') ?? ''])
       .every((plugin) => matchesPlacement(treeAt(plugin, 'spec', 'template'), node));
   const known = new Set(
-    storageClasses(moment)
+    storageClasses(snapshot)
       .filter(mounts)
       .map(({ metadata }) => metadata.name),
   );
-  return claimsOf(moment, pod).every((claim) => {
+  return claimsOf(snapshot, pod).every((claim) => {
     const name = textAt(claim, 'spec', 'storageClassName');
     return name === undefined || textAt(claim, 'spec', 'volumeName') !== undefined || known.has(name);
   });
 }
 
-function claimsOf(moment: ClusterSnapshot, pod: Tree): readonly KubernetesObject[] {
+function claimsOf(snapshot: ClusterSnapshot, pod: Tree): readonly KubernetesObject[] {
   const namespace = textAt(pod, 'metadata', 'namespace');
   const names = listAt(pod, 'spec', 'volumes').map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'));
-  return storedObjects(moment, 'PersistentVolumeClaim').filter(
+  return storedObjects(snapshot, 'PersistentVolumeClaim').filter(
     ({ metadata }) => names.includes(metadata.name) && metadata.namespace === namespace,
   );
 }
 
 /** The hosts that the pod's local volumes pin it to. */
-function hostsOfVolumes(moment: ClusterSnapshot, pod: Tree): readonly string[] {
-  return claimsOf(moment, pod).flatMap((claim) => {
-    const bound = storedObjects(moment, 'PersistentVolume').find(
+function hostsOfVolumes(snapshot: ClusterSnapshot, pod: Tree): readonly string[] {
+  return claimsOf(snapshot, pod).flatMap((claim) => {
+    const bound = storedObjects(snapshot, 'PersistentVolume').find(
       ({ metadata }) => metadata.name === textAt(claim, 'spec', 'volumeName'),
     );
     return listAt(bound, 'spec', 'nodeAffinity', 'required', 'nodeSelectorTerms')

@@ -4,9 +4,9 @@ import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { workloadPods } from './workloads.ts';
 
-export function endpointSlices(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const running = workloadPods(moment).filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
-  const derived = storedObjects(moment, 'Service').flatMap((service) => {
+export function endpointSlices(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const running = workloadPods(snapshot).filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
+  const derived = storedObjects(snapshot, 'Service').flatMap((service) => {
     const { name, namespace = 'default' } = service.metadata;
     const selector = Object.entries(textMapAt(service, 'spec', 'selector'));
     if (selector.length === 0) return [];
@@ -23,15 +23,15 @@ export function endpointSlices(moment: ClusterSnapshot): readonly KubernetesObje
         .map((pod) => ({ addresses: [textAt(pod, 'status', 'podIP')], conditions: { ready: true } })),
     };
   });
-  return [...derived, ...storedObjects(moment, 'EndpointSlice')];
+  return [...derived, ...storedObjects(snapshot, 'EndpointSlice')];
 }
 
-export function apiServices(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return storedObjects(moment, 'APIService').map((api) => {
+export function apiServices(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return storedObjects(snapshot, 'APIService').map((api) => {
     const { name, namespace } = textMapAt(api, 'spec', 'service');
     const isServed =
       name === undefined ||
-      storedObjects(moment, 'Service').some(
+      storedObjects(snapshot, 'Service').some(
         ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
       );
     const state = isServed

@@ -7,9 +7,12 @@ import { storedObjects } from './manifests.ts';
 import { countsOf } from './workload-counts.ts';
 import { podObject, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
 
-export function podObjects(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const nodes = Object.values(moment.cluster.kubernetes.nodes).sort((a, b) => (a.name < b.name ? -1 : 1));
-  return [...nodes.flatMap((node) => staticPods(moment, node)), ...nodes.flatMap((node) => daemonPods(moment, node))];
+export function podObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const nodes = Object.values(snapshot.cluster.kubernetes.nodes).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return [
+    ...nodes.flatMap((node) => staticPods(snapshot, node)),
+    ...nodes.flatMap((node) => daemonPods(snapshot, node)),
+  ];
 }
 
 /** DaemonSets whose pods run without the pod network, or provide it. */
@@ -19,22 +22,24 @@ export function isSystemWorkload({ kind, metadata }: KubernetesObject): boolean 
   return kind === 'DaemonSet' && metadata.namespace === 'kube-system' && SYSTEM_WORKLOADS.includes(metadata.name);
 }
 
-function systemWorkload(moment: ClusterSnapshot, name: string): KubernetesObject | undefined {
-  return storedObjects(moment, 'DaemonSet').find((object) => isSystemWorkload(object) && object.metadata.name === name);
+function systemWorkload(snapshot: ClusterSnapshot, name: string): KubernetesObject | undefined {
+  return storedObjects(snapshot, 'DaemonSet').find(
+    (object) => isSystemWorkload(object) && object.metadata.name === name,
+  );
 }
 
 function imageOf(workload: KubernetesObject): string {
   return textAt(listAt(workload, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '';
 }
 
-function staticPods(moment: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
-  const run = moment.world.machines[node.machine]?.run;
+function staticPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
+  const run = snapshot.world.machines[node.machine]?.run;
   const facts = run?.config?.facts;
   if (facts === undefined) return [];
   return COMPONENTS.flatMap((component) => {
     const state = run?.staticPods[component];
     if (state === undefined) return [];
-    return podObject(moment, node, {
+    return podObject(snapshot, node, {
       name: `${component}-${node.name}`,
       labels: { component, 'k8s-app': component, tier: 'control-plane' },
       image: run?.following[component]?.image ?? componentImage(facts, component),
@@ -49,16 +54,16 @@ function staticPods(moment: ClusterSnapshot, node: KubernetesNode): readonly Kub
   });
 }
 
-function daemonPods(moment: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
+function daemonPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly KubernetesObject[] {
   return (
     [
       ['kube-flannel', 'flannel', node.hasNetwork && node.isKubeletUp],
       ['kube-proxy', 'kube-proxy', node.isKubeletUp],
     ] as const
   ).flatMap(([name, app, isReady]) => {
-    const workload = systemWorkload(moment, name);
+    const workload = systemWorkload(snapshot, name);
     if (workload === undefined) return [];
-    return podObject(moment, node, {
+    return podObject(snapshot, node, {
       name: `${name}-${short(node)}`,
       labels: { 'k8s-app': app, tier: 'node' },
       image: imageOf(workload),
@@ -69,10 +74,10 @@ function daemonPods(moment: ClusterSnapshot, node: KubernetesNode): readonly Kub
 }
 
 /** The system DaemonSets, with a status computed from their pods. */
-export function systemWorkloads(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  const workloads = storedObjects(moment, 'DaemonSet').filter(isSystemWorkload);
+export function systemWorkloads(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const workloads = storedObjects(snapshot, 'DaemonSet').filter(isSystemWorkload);
   if (workloads.length === 0) return [];
-  const pods = podObjects(moment);
+  const pods = podObjects(snapshot);
   return workloads.map((workload) => {
     const app = textAt(workload, 'spec', 'template', 'metadata', 'labels', 'k8s-app');
     const own = pods.filter((candidate) => candidate.metadata.labels?.['k8s-app'] === app);

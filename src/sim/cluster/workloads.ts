@@ -25,9 +25,9 @@ const STOPS_AFTER = 'simulated/stops-after';
 type Pods = Readonly<Record<string, Tree>>;
 
 /** Brings the pods up to date. */
-export function reconcilePods(simulation: Simulation, machine: string, moment: ClusterSnapshot): void {
-  const before = podsIn(moment.cluster.kubernetes.written);
-  const after = reconciledPods(moment, before);
+export function reconcilePods(simulation: Simulation, machine: string, snapshot: ClusterSnapshot): void {
+  const before = podsIn(snapshot.cluster.kubernetes.written);
+  const after = reconciledPods(snapshot, before);
   if (after === before) return;
   simulation.act(machine, (turn) => {
     const cluster = clusterOf(turn);
@@ -50,7 +50,7 @@ function isPodKey(key: string): boolean {
 }
 
 /** Returns the same object if nothing changes. */
-function reconciledPods(moment: ClusterSnapshot, before: Pods): Pods {
+function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   const pods = new Map(Object.entries(before));
   let isChanged = false;
   const put = (key: string, pod: Tree | undefined): void => {
@@ -58,24 +58,24 @@ function reconciledPods(moment: ClusterSnapshot, before: Pods): Pods {
     if (pod === undefined) pods.delete(key);
     else pods.set(key, pod);
   };
-  const workloads = controlled(moment);
+  const workloads = controlled(snapshot);
   const owners = new Set([
     ...workloads.map(({ owner }) => owner['uid']),
-    ...storedObjects(moment, 'Job').map(({ metadata }) => metadata['uid']),
+    ...storedObjects(snapshot, 'Job').map(({ metadata }) => metadata['uid']),
   ]);
   for (const [key, pod] of pods) {
     const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
-    if (hasEnded(moment, pod)) put(key, undefined);
-    else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isStranded(moment, pod)))
-      put(key, markTerminating(pod, moment.now));
+    if (hasEnded(snapshot, pod)) put(key, undefined);
+    else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isStranded(snapshot, pod)))
+      put(key, markTerminating(pod, snapshot.now));
   }
   for (const workload of workloads) {
-    for (const pod of missingPods(moment, workload, [...pods.values()]))
+    for (const pod of missingPods(snapshot, workload, [...pods.values()]))
       put(`v1 pods ${textAt(pod, 'metadata', 'namespace') ?? ''} ${textAt(pod, 'metadata', 'name') ?? ''}`, pod);
   }
   for (const [key, pod] of pods) {
     if (textAt(pod, 'spec', 'nodeName') !== undefined) continue;
-    const node = schedulePod(moment, pod, [...pods.values()]);
+    const node = schedulePod(snapshot, pod, [...pods.values()]);
     if (node !== undefined) put(key, { ...pod, spec: { ...treeAt(pod, 'spec'), nodeName: node.name } });
   }
   return isChanged ? Object.fromEntries(pods) : before;
@@ -89,17 +89,17 @@ interface Controlled {
   readonly hash: string;
 }
 
-function controlled(moment: ClusterSnapshot): readonly Controlled[] {
+function controlled(snapshot: ClusterSnapshot): readonly Controlled[] {
   return [
-    ...storedObjects(moment, 'Deployment').map((workload) => {
+    ...storedObjects(snapshot, 'Deployment').map((workload) => {
       const { name, namespace } = workload.metadata;
       const template = JSON.stringify(treeAt(workload, 'spec', 'template'));
-      const hash = seededHex(moment.world.seed, `${namespace ?? ''}/${name}/${template}`, 4);
-      const uid = seededUuid(moment.world.seed, `replicaset/${namespace ?? ''}/${name}/${hash}`);
+      const hash = seededHex(snapshot.world.seed, `${namespace ?? ''}/${name}/${template}`, 4);
+      const uid = seededUuid(snapshot.world.seed, `replicaset/${namespace ?? ''}/${name}/${hash}`);
       const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `${name}-${hash}`, uid, controller: true };
       return { workload, isStateful: false, owner, hash };
     }),
-    ...storedObjects(moment, 'StatefulSet').map((workload) => {
+    ...storedObjects(snapshot, 'StatefulSet').map((workload) => {
       const { name, uid } = workload.metadata;
       return {
         workload,
@@ -115,25 +115,25 @@ function controlled(moment: ClusterSnapshot): readonly Controlled[] {
  * The pods to write to reach the replica count. A Deployment replaces a pod once it is terminating, a StatefulSet once it is gone. Surplus
  * pods are marked for deletion.
  */
-function missingPods(moment: ClusterSnapshot, set: Controlled, all: readonly Tree[]): readonly Tree[] {
+function missingPods(snapshot: ClusterSnapshot, set: Controlled, all: readonly Tree[]): readonly Tree[] {
   const own = all.filter((pod) => textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid') === set.owner['uid']);
   const wanted = numberAt(set.workload, 'spec', 'replicas') ?? 1;
   const living = set.isStateful ? own : own.filter((pod) => !isDeleting(pod));
   const surplus = living.slice(wanted).filter((pod) => !isDeleting(pod));
-  if (surplus.length > 0) return surplus.map((pod) => markTerminating(pod, moment.now));
+  if (surplus.length > 0) return surplus.map((pod) => markTerminating(pod, snapshot.now));
   const { name } = set.workload.metadata;
   if (!set.isStateful)
     return Array.from({ length: wanted - living.length }, (_, index) => {
-      const suffix = seededHex(moment.world.seed, `${name}/${moment.now}/${own.length + index}`, 3).slice(0, 5);
-      return newPod(moment, set, `${name}-${set.hash}-${suffix}`);
+      const suffix = seededHex(snapshot.world.seed, `${name}/${snapshot.now}/${own.length + index}`, 3).slice(0, 5);
+      return newPod(snapshot, set, `${name}-${set.hash}-${suffix}`);
     });
   const names = new Set(own.map((pod) => textAt(pod, 'metadata', 'name')));
   return Array.from({ length: wanted }, (_, index) => `${name}-${index}`)
     .filter((pod) => !names.has(pod))
-    .map((pod) => newPod(moment, set, pod));
+    .map((pod) => newPod(snapshot, set, pod));
 }
 
-function newPod(moment: ClusterSnapshot, { workload, owner, hash }: Controlled, name: string): Tree {
+function newPod(snapshot: ClusterSnapshot, { workload, owner, hash }: Controlled, name: string): Tree {
   const template = treeAt(workload, 'spec', 'template');
   const { namespace = 'default' } = workload.metadata;
   return {
@@ -142,9 +142,9 @@ function newPod(moment: ClusterSnapshot, { workload, owner, hash }: Controlled, 
     metadata: {
       name,
       namespace,
-      uid: seededUuid(moment.world.seed, `pod/${namespace}/${name}/${moment.now}`),
-      resourceVersion: String(moment.cluster.kubernetes.resourceVersion + 1),
-      creationTimestamp: timeText(moment.now),
+      uid: seededUuid(snapshot.world.seed, `pod/${namespace}/${name}/${snapshot.now}`),
+      resourceVersion: String(snapshot.cluster.kubernetes.resourceVersion + 1),
+      creationTimestamp: timeText(snapshot.now),
       labels: { ...textMapAt(template, 'metadata', 'labels'), ...(hash === '' ? {} : { 'pod-template-hash': hash }) },
       annotations: textMapAt(template, 'metadata', 'annotations'),
       ownerReferences: [owner],
@@ -191,24 +191,25 @@ function isStranded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
 }
 
 /** Pods of Deployments, StatefulSets and DaemonSets, and those that clients have made, with the status from the kubelet. */
-export function workloadPods(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return [...storedObjects(moment, 'Pod').map((pod) => withStatus(moment, pod)), ...daemonPods(moment)];
+export function workloadPods(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return [...storedObjects(snapshot, 'Pod').map((pod) => withStatus(snapshot, pod)), ...daemonPods(snapshot)];
 }
 
 /** A stored status overrides the computed one, so that a test can mark a pod unhealthy. */
-function withStatus(moment: ClusterSnapshot, pod: KubernetesObject): KubernetesObject {
-  const node = moment.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
-  const isRunning = node !== undefined && isUpFor(moment, pod, node);
+function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): KubernetesObject {
+  const node = snapshot.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
+  const isRunning = node !== undefined && isUpFor(snapshot, pod, node);
   const { name, namespace, labels = {} } = pod.metadata;
   const image = textAt(listAt(pod, 'spec', 'containers')[0], 'image') ?? '';
-  const usual = podObject(moment, node, {
+  const usual = podObject(snapshot, node, {
     name,
     ...(namespace === undefined ? {} : { namespace }),
     labels,
     image,
     isReady: isRunning,
   });
-  const over = isRunning && hasCompleted(pod, moment.now) ? { ...COMPLETED_STATUS, ...probeStatus(moment, pod) } : {};
+  const over =
+    isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
   return { ...pod, status: { ...treeAt(usual, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 
@@ -231,26 +232,26 @@ function isReady({ now, latencies }: ClusterSnapshot, node: KubernetesNode): boo
   return readinessOf(node, now, latencies.nodeMonitorGrace) === 'True';
 }
 
-function daemonPods(moment: ClusterSnapshot): readonly KubernetesObject[] {
-  return storedObjects(moment, 'DaemonSet')
+function daemonPods(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  return storedObjects(snapshot, 'DaemonSet')
     .filter((set) => !isSystemWorkload(set))
-    .flatMap((set) => daemonPodsOf(moment, set));
+    .flatMap((set) => daemonPodsOf(snapshot, set));
 }
 
-function daemonPodsOf(moment: ClusterSnapshot, set: KubernetesObject): readonly KubernetesObject[] {
+function daemonPodsOf(snapshot: ClusterSnapshot, set: KubernetesObject): readonly KubernetesObject[] {
   const template = treeAt(set, 'spec', 'template');
   const { name, namespace = 'default' } = set.metadata;
   const needsNoNetwork = flagAt(template, 'spec', 'hostNetwork') === true && !isCniAgent(set);
-  return Object.values(moment.cluster.kubernetes.nodes)
+  return Object.values(snapshot.cluster.kubernetes.nodes)
     .filter((node) => matchesPlacement(template, node))
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))
     .map((node, index) =>
-      podObject(moment, node, {
+      podObject(snapshot, node, {
         name: `${name}-${index}`,
         namespace,
         labels: textMapAt(template, 'metadata', 'labels'),
         image: textAt(listAt(template, 'spec', 'containers')[0], 'image') ?? '',
-        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(moment, node)) && !crashesOnNode(name, node),
+        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(snapshot, node)) && !crashesOnNode(name, node),
         daemonSet: name,
       }),
     );
@@ -266,13 +267,13 @@ function crashesOnNode(daemonSet: string, { labels }: KubernetesNode): boolean {
 
 /** The stored workloads of a kind, with a status computed from their pods. */
 export function storedWorkloads(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   kind: 'DaemonSet' | 'Deployment' | 'StatefulSet',
 ): readonly KubernetesObject[] {
-  const pods = kind === 'DaemonSet' ? [] : workloadPods(moment);
-  const workloads = storedObjects(moment, kind).filter((workload) => !isSystemWorkload(workload));
+  const pods = kind === 'DaemonSet' ? [] : workloadPods(snapshot);
+  const workloads = storedObjects(snapshot, kind).filter((workload) => !isSystemWorkload(workload));
   return workloads.map((workload) => {
-    const own = kind === 'DaemonSet' ? daemonPodsOf(moment, workload) : podsOf(moment, workload, pods);
+    const own = kind === 'DaemonSet' ? daemonPodsOf(snapshot, workload) : podsOf(snapshot, workload, pods);
     const running = own.filter((pod) => textAt(pod, 'status', 'phase') === 'Running').length;
     const observedGeneration = numberAt(workload, 'metadata', 'generation') ?? 1;
     return { ...workload, status: { observedGeneration, ...countsOf(kind, own.length, running) } };
@@ -280,12 +281,12 @@ export function storedWorkloads(
 }
 
 function podsOf(
-  moment: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   workload: KubernetesObject,
   pods: readonly KubernetesObject[],
 ): readonly KubernetesObject[] {
   const { name, namespace } = workload.metadata;
-  const set = controlled(moment).find(
+  const set = controlled(snapshot).find(
     (other) =>
       other.workload.metadata.name === name &&
       other.workload.metadata.namespace === namespace &&
@@ -297,7 +298,7 @@ function podsOf(
 }
 
 /** The replica count of a pod's controller. Undefined if the controller has no scale. */
-export function scaleOf(moment: ClusterSnapshot, owner: unknown): number | undefined {
-  const set = controlled(moment).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
+export function scaleOf(snapshot: ClusterSnapshot, owner: unknown): number | undefined {
+  const set = controlled(snapshot).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
   return set === undefined ? undefined : (numberAt(set.workload, 'spec', 'replicas') ?? 1);
 }

@@ -45,8 +45,8 @@ export function desiredVolumes(documents: readonly Tree[]): readonly DesiredVolu
   );
 }
 
-export function resolveMaxSize(wish: DesiredVolume, available: number): number {
-  const { maxSize } = wish;
+export function resolveMaxSize(desired: DesiredVolume, available: number): number {
+  const { maxSize } = desired;
   if (maxSize === undefined) return available;
   const bytes =
     maxSize.kind === 'bytes'

@@ -18,21 +18,21 @@ export function presentDisks(machine: Machine): readonly DiskDefinition[] {
   return machine.definition.disks.filter((disk) => !machine.missingDisks.includes(disk.name));
 }
 
-export function chooseDisk(machine: Machine, wish: DesiredInstall): DiskChoice {
+export function chooseDisk(machine: Machine, desired: DesiredInstall): DiskChoice {
   const disks = presentDisks(machine);
-  if (wish.match !== undefined)
+  if (desired.match !== undefined)
     return first(
-      disks.filter((disk) => evaluateDiskExpression(wish.match ?? '', disk, false)),
-      `no disk matches the expression "${wish.match}"`,
+      disks.filter((disk) => evaluateDiskExpression(desired.match ?? '', disk, false)),
+      `no disk matches the expression "${desired.match}"`,
     );
-  if (wish.selector !== undefined) {
-    const { selector } = wish;
+  if (desired.selector !== undefined) {
+    const { selector } = desired;
     return first(
       disks.filter((disk) => !disk.readonly && !disk.cdrom && matchesSelector(selector, disk)),
       'no disk found matching provided parameters',
     );
   }
-  const device = wish.device ?? '';
+  const device = desired.device ?? '';
   const name = device.replace(/^\/dev\//, '');
   const found = disks.filter((disk) => disk.name === name || diskLinks(disk).includes(device));
   return first(found, `failed to get disk ${device}: no such file or directory`);
@@ -91,8 +91,8 @@ const UNITS: Readonly<Record<string, number>> = {
 };
 
 /** Matches a size condition such as `4GB` or `>= 1TiB`. */
-function matchesSize(wish: string, sizeBytes: number): boolean {
-  const match = /^\s*(==|>=|<=|>|<)?\s*([\d.]+)\s*([a-zA-Z]*)\s*$/.exec(wish);
+function matchesSize(desired: string, sizeBytes: number): boolean {
+  const match = /^\s*(==|>=|<=|>|<)?\s*([\d.]+)\s*([a-zA-Z]*)\s*$/.exec(desired);
   const unit = UNITS[(match?.[3] ?? '').toLowerCase()];
   if (match === null || unit === undefined) return false;
   const bytes = Number(match[2]) * unit;

@@ -24,16 +24,16 @@ import { settleVolumes } from './volumes.ts';
 
 /** Starts the install sequence; false when it has nothing to do and the boot goes on. */
 export function startInstall(turn: Turn): boolean {
-  const wish = runOf(turn).config?.facts.install;
+  const desired = runOf(turn).config?.facts.install;
   emit(turn, { kind: 'sequence', sequence: 'install', action: 'start' });
-  if (wish === undefined || machineOf(turn).definition.platform === 'container' || isUnattended(turn, wish)) {
+  if (desired === undefined || machineOf(turn).definition.platform === 'container' || isUnattended(turn, desired)) {
     emit(turn, { kind: 'sequence', sequence: 'install', action: 'stop' });
     return false;
   }
   beginInstallPhase(turn, {});
-  const choice = chooseDisk(machineOf(turn), wish);
+  const choice = chooseDisk(machineOf(turn), desired);
   if (choice.kind === 'missing') failInstall(turn, choice.reason);
-  else runInstaller(turn, wish, choice.disk.name);
+  else runInstaller(turn, desired, choice.disk.name);
   return true;
 }
 
@@ -55,10 +55,10 @@ export const STAGED_KEY = '0x07';
  */
 export function startStagedUpgrade(turn: Turn): boolean {
   const { [STAGED_KEY]: reference, ...meta } = machineOf(turn).meta;
-  const wish = runOf(turn).config?.facts.install;
+  const desired = runOf(turn).config?.facts.install;
   emit(turn, { kind: 'sequence', sequence: 'install', action: 'start' });
   if (reference !== undefined) updateMachine(turn, { meta });
-  if (reference === undefined || (wish !== undefined && isUnattended(turn, wish))) {
+  if (reference === undefined || (desired !== undefined && isUnattended(turn, desired))) {
     emit(turn, { kind: 'sequence', sequence: 'install', action: 'stop' });
     return false;
   }
@@ -93,27 +93,27 @@ export function writeBootEntry(turn: Turn, current: BootImage): void {
 
 /** Since 1.14 a controller installs in parallel with the boot. It starts once a disk matches, and retries after a failure. */
 export function reconcileInstall(turn: Turn): void {
-  const wish = runOf(turn).config?.facts.install;
-  if (wish === undefined || machineOf(turn).installation !== undefined || !isUnattended(turn, wish)) return;
+  const desired = runOf(turn).config?.facts.install;
+  if (desired === undefined || machineOf(turn).installation !== undefined || !isUnattended(turn, desired)) return;
   if (hasJob(turn, 'install') || hasJob(turn, 'install-failed') || hasJob(turn, 'install-again')) return;
-  const choice = chooseDisk(machineOf(turn), wish);
-  if (choice.kind === 'found') runInstaller(turn, wish, choice.disk.name);
+  const choice = chooseDisk(machineOf(turn), desired);
+  if (choice.kind === 'found') runInstaller(turn, desired, choice.disk.name);
 }
 
-function isUnattended(turn: Turn, wish: DesiredInstall): boolean {
-  return wish.isUnattended && hasUnattendedInstall(runOf(turn).version);
+function isUnattended(turn: Turn, desired: DesiredInstall): boolean {
+  return desired.isUnattended && hasUnattendedInstall(runOf(turn).version);
 }
 
-function runInstaller(turn: Turn, wish: DesiredInstall, disk: string): void {
+function runInstaller(turn: Turn, desired: DesiredInstall, disk: string): void {
   const run = runOf(turn);
-  const image = wish.image === undefined ? run.image : pulledImage(turn, wish.image);
+  const image = desired.image === undefined ? run.image : pulledImage(turn, desired.image);
   const sequence = run.sequence ?? { name: 'boot', options: {} };
   updateRun(turn, {
-    sequence: { ...sequence, options: { ...sequence.options, install: { disk, image, wipe: wish.wipe } } },
-    pull: { image: wish.image ?? 'installer', since: turn.now },
+    sequence: { ...sequence, options: { ...sequence.options, install: { disk, image, wipe: desired.wipe } } },
+    pull: { image: desired.image ?? 'installer', since: turn.now },
   });
   const { installerPull, install } = turn.latencies;
-  if (whyNoImage(turn, wish) !== undefined) startJob(turn, 'install-failed', NOT_FOUND_MS);
+  if (whyNoImage(turn, desired) !== undefined) startJob(turn, 'install-failed', NOT_FOUND_MS);
   else if (machineOf(turn).installError === undefined) startJob(turn, 'install', installerPull + install);
   else startJob(turn, 'install-failed', installerPull);
 }
@@ -136,11 +136,11 @@ export function pullError(reference: string, why: string): string {
 
 /** Handles a failure of the installer or of its image pull. */
 export function installerFailed(turn: Turn): void {
-  const wish = runOf(turn).config?.facts.install;
-  if (wish !== undefined && isUnattended(turn, wish)) startJob(turn, 'install-again', CONTROLLER_RESTART_MS);
+  const desired = runOf(turn).config?.facts.install;
+  if (desired !== undefined && isUnattended(turn, desired)) startJob(turn, 'install-again', CONTROLLER_RESTART_MS);
   else {
     const staged = runOf(turn).sequence?.options.upgrade?.reference;
-    const noImage = whyNoImage(turn, staged === undefined ? (wish ?? {}) : { image: staged });
+    const noImage = whyNoImage(turn, staged === undefined ? (desired ?? {}) : { image: staged });
     failInstall(turn, noImage ?? machineOf(turn).installError ?? 'task "upgrade" failed: exit code 1');
   }
 }

@@ -90,14 +90,14 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
   const physical = machine.definition.links;
   const slaves = new Map(
     (wishes?.links ?? [])
-      .filter((wish) => wish.kind === 'bond' || wish.kind === 'bridge')
-      .flatMap((wish) => wish.members.map((member) => [member, wish.name ?? ''])),
+      .filter((desired) => desired.kind === 'bond' || desired.kind === 'bridge')
+      .flatMap((desired) => desired.members.map((member) => [member, desired.name ?? ''])),
   );
   const links: EffectiveLink[] = [];
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
   for (const link of physical) {
-    const own = (wishes?.links ?? []).filter((wish) => appliesToLink(wish, link, wishes));
+    const own = (wishes?.links ?? []).filter((desired) => appliesToLink(desired, link, wishes));
     const master = slaves.get(link.name);
     const runsDhcp = master === undefined && doesDhcp(own, wishes);
     links.push(effectiveLink(link, own, { master, runsDhcp, wishes }));
@@ -106,25 +106,26 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
     if (master === undefined)
       addInitial(link, initialAddresses(machine), runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
   }
-  for (const wish of wishes?.links ?? []) {
-    if (wish.kind === 'physical' || wish.name === undefined) continue;
-    const lower = physical.find((link) => wish.members.includes(link.name) || wish.parent === link.name) ?? physical[0];
-    const vlan = wish.kind === 'vlan' ? (wish.vlanId ?? 0) : 0;
+  for (const desired of wishes?.links ?? []) {
+    if (desired.kind === 'physical' || desired.name === undefined) continue;
+    const lower =
+      physical.find((link) => desired.members.includes(link.name) || desired.parent === link.name) ?? physical[0];
+    const vlan = desired.kind === 'vlan' ? (desired.vlanId ?? 0) : 0;
     links.push({
-      name: wish.name,
+      name: desired.name,
       vlan,
-      ports: portsOf(wish, physical, wishes),
+      ports: portsOf(desired, physical, wishes),
       mac: lower?.mac ?? '00:00:00:00:00:00',
-      kind: wish.kind,
-      mtu: wish.mtu ?? 1500,
+      kind: desired.kind,
+      mtu: desired.mtu ?? 1500,
       isUp: true,
-      runsDhcp: wishes?.links.some(({ name, dhcp }) => name === wish.name && dhcp === true) === true,
-      vips: vipsOn([wish.name], [wish], wishes),
+      runsDhcp: wishes?.links.some(({ name, dhcp }) => name === desired.name && dhcp === true) === true,
+      vips: vipsOn([desired.name], [desired], wishes),
     });
-    addStatic(wish.name, [wish], addresses, gateways);
+    addStatic(desired.name, [desired], addresses, gateways);
     const lease = machine.leases.find((initial) => initial.kind === 'dhcp');
-    if (wish.dhcp === true && lease !== undefined && machine.surroundings?.vlans.includes(vlan) !== false)
-      addInitial({ name: wish.name, mac: '' }, [{ ...lease, link: wish.name }], true, {
+    if (desired.dhcp === true && lease !== undefined && machine.surroundings?.vlans.includes(vlan) !== false)
+      addInitial({ name: desired.name, mac: '' }, [{ ...lease, link: desired.name }], true, {
         addresses,
         gateways,
         isFirst: false,
@@ -153,8 +154,10 @@ function routesOn(
   wishes: DesiredNetwork | undefined,
 ): EffectiveNetwork['routes'] {
   const routes = (wishes?.links ?? [])
-    .filter((wish) => (definition === undefined ? wish.name === name : appliesToLink(wish, definition, wishes)))
-    .flatMap((wish) => wish.routes ?? []);
+    .filter((desired) =>
+      definition === undefined ? desired.name === name : appliesToLink(desired, definition, wishes),
+    )
+    .flatMap((desired) => desired.routes ?? []);
   const networks = [
     'fe80::/10',
     ...addresses.flatMap(({ ip, prefix, link }) => (link === name ? `${ip}/${prefix}` : [])),
@@ -167,12 +170,12 @@ function routesOn(
 
 /** The names of the physical links beneath a link. Members chosen by a selector are not resolved. */
 function portsOf(
-  wish: DesiredLink,
+  desired: DesiredLink,
   links: readonly LinkDefinition[],
   wishes: DesiredNetwork | undefined,
 ): readonly string[] {
   const all = links.map(({ name }) => name);
-  const beneath = wish.kind === 'vlan' && wish.parent !== undefined ? [wish.parent] : wish.members;
+  const beneath = desired.kind === 'vlan' && desired.parent !== undefined ? [desired.parent] : desired.members;
   const ports = beneath.flatMap((name): readonly string[] => {
     const master = wishes?.links.find((link) => link.name === name && (link.kind === 'bond' || link.kind === 'bridge'));
     if (master !== undefined) return portsOf(master, links, wishes);
@@ -241,14 +244,14 @@ function addStatic(
   addresses: EffectiveAddress[],
   gateways: DefaultRoute[],
 ): void {
-  for (const wish of wishes) {
-    for (const cidr of wish.addresses) {
+  for (const desired of wishes) {
+    for (const cidr of desired.addresses) {
       const [ip = '', prefix] = cidr.split('/');
       if (!addresses.some((address) => address.ip === ip)) {
         addresses.push({ ip, prefix: Number(prefix ?? (isIP(ip) === 6 ? 128 : 32)), link, source: 'configuration' });
       }
     }
-    for (const gateway of wish.gateways) gateways.push({ link, gateway, metric: wish.metrics?.[gateway] });
+    for (const gateway of desired.gateways) gateways.push({ link, gateway, metric: desired.metrics?.[gateway] });
   }
 }
 
@@ -272,7 +275,7 @@ function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], run
 }
 
 function doesDhcp(own: readonly DesiredLink[], wishes: DesiredNetwork | undefined): boolean {
-  if (own.some((wish) => wish.dhcp === true)) return true;
+  if (own.some((desired) => desired.dhcp === true)) return true;
   if (own.length > 0) return false;
   return wishes === undefined || !wishes.turnsDefaultDhcpOff;
 }
@@ -291,7 +294,7 @@ function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], contex
     ports: [link.name],
     mac: link.mac,
     kind: 'physical',
-    mtu: Math.min(own.find((wish) => wish.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
+    mtu: Math.min(own.find((desired) => desired.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
     isUp: link.carrier !== false,
     definition: link,
     runsDhcp: context.runsDhcp,
@@ -310,22 +313,22 @@ function vipsOn(
   return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
 }
 
-function appliesToLink(wish: DesiredLink, link: LinkDefinition, wishes: DesiredNetwork | undefined): boolean {
-  if (wish.kind !== 'physical') return false;
-  if (wish.name !== undefined) {
-    if (wish.name === link.name) return true;
-    const alias = wishes?.aliases.find((item) => item.name === wish.name);
+function appliesToLink(desired: DesiredLink, link: LinkDefinition, wishes: DesiredNetwork | undefined): boolean {
+  if (desired.kind !== 'physical') return false;
+  if (desired.name !== undefined) {
+    if (desired.name === link.name) return true;
+    const alias = wishes?.aliases.find((item) => item.name === desired.name);
     return alias !== undefined && matchesAlias(alias.match, link);
   }
-  if (wish.selector === undefined) return false;
-  const mac = textAt(wish.selector, 'hardwareAddr') ?? textAt(wish.selector, 'permanentAddr');
-  const driver = textAt(wish.selector, 'driver');
-  const busPath = textAt(wish.selector, 'busPath');
-  const isPhysical = flagAt(wish.selector, 'physical');
+  if (desired.selector === undefined) return false;
+  const mac = textAt(desired.selector, 'hardwareAddr') ?? textAt(desired.selector, 'permanentAddr');
+  const driver = textAt(desired.selector, 'driver');
+  const busPath = textAt(desired.selector, 'busPath');
+  const isPhysical = flagAt(desired.selector, 'physical');
   if (mac !== undefined && !glob(mac.toLowerCase(), link.mac.toLowerCase())) return false;
   if (driver !== undefined && !glob(driver, link.driver ?? 'virtio_net')) return false;
   if (busPath !== undefined && !glob(busPath, link.busPath ?? '')) return false;
-  return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(wish.selector, 'pciID') !== undefined;
+  return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(desired.selector, 'pciID') !== undefined;
 }
 
 /** Supports only the common link selectors, which compare the MAC address or the driver. */

@@ -101,32 +101,32 @@ function settle(
 } {
   const settling: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
   const volumes: Record<string, VolumeState> = {};
-  for (const wish of run.config?.facts.volumes ?? []) {
-    const state = settleOne(settling, wish, run.volumes[wish.id]);
-    if (state.phase !== 'ready' && wish.label !== 'existing-volume')
-      settling.openWave = Math.min(settling.openWave, wish.wave - 1);
-    volumes[wish.id] = state;
+  for (const desired of run.config?.facts.volumes ?? []) {
+    const state = settleOne(settling, desired, run.volumes[desired.id]);
+    if (state.phase !== 'ready' && desired.label !== 'existing-volume')
+      settling.openWave = Math.min(settling.openWave, desired.wave - 1);
+    volumes[desired.id] = state;
   }
   return { contents: settling.contents, volumes };
 }
 
-function settleOne(settling: VolumePass, wish: DesiredVolume, before: VolumeState | undefined): VolumeState {
-  if (wish.type === 'directory') return { phase: 'ready' };
-  const found = locate(settling, wish);
+function settleOne(settling: VolumePass, desired: DesiredVolume, before: VolumeState | undefined): VolumeState {
+  if (desired.type === 'directory') return { phase: 'ready' };
+  const found = locate(settling, desired);
   // A volume that is ready does not change until the next boot, even if its document does.
   if (before?.phase === 'ready' && found !== undefined)
     return { ...before, disk: found.disk.name, index: found.partition.index };
-  if (found !== undefined) return ready(settling, wish, grown(settling, wish, found));
-  if (wish.label === 'existing-volume') return { phase: 'missing' };
-  if (wish.wave > settling.openWave) return { phase: 'waiting' };
-  return provision(settling, wish);
+  if (found !== undefined) return ready(settling, desired, grown(settling, desired, found));
+  if (desired.label === 'existing-volume') return { phase: 'missing' };
+  if (desired.wave > settling.openWave) return { phase: 'waiting' };
+  return provision(settling, desired);
 }
 
-function locate({ machine, contents }: VolumePass, wish: DesiredVolume): FoundPartition | undefined {
-  if (wish.label !== 'existing-volume') return findPartition({ ...machine, contents }, wish.id);
+function locate({ machine, contents }: VolumePass, desired: DesiredVolume): FoundPartition | undefined {
+  if (desired.label !== 'existing-volume') return findPartition({ ...machine, contents }, desired.id);
   for (const disk of presentDisks(machine)) {
     const partition = contentOf({ contents }, disk.name).partitions.find((candidate) =>
-      evaluateVolumeExpression(wish.match, { disk, partition: candidate }),
+      evaluateVolumeExpression(desired.match, { disk, partition: candidate }),
     );
     if (partition !== undefined) return { disk, partition };
   }
@@ -134,10 +134,10 @@ function locate({ machine, contents }: VolumePass, wish: DesiredVolume): FoundPa
 }
 
 /** Grows a partition into the free space directly after it, if that exceeds a mebibyte. */
-function grown(settling: VolumePass, wish: DesiredVolume, { disk, partition }: FoundPartition): FoundPartition {
-  if (!wish.grow || wish.type !== 'partition') return { disk, partition };
+function grown(settling: VolumePass, desired: DesiredVolume, { disk, partition }: FoundPartition): FoundPartition {
+  if (!desired.grow || desired.type !== 'partition') return { disk, partition };
   const content = contentOf(settling, disk.name);
-  const most = wish.maxSize?.kind === 'bytes' ? wish.maxSize.bytes : Infinity;
+  const most = desired.maxSize?.kind === 'bytes' ? desired.maxSize.bytes : Infinity;
   const free = freeBytesAfter(disk.sizeBytes, content, partition);
   const size = Math.min(partition.size + free, Math.max(most, partition.size));
   if (free <= MIB || size === partition.size) return { disk, partition };
@@ -146,24 +146,24 @@ function grown(settling: VolumePass, wish: DesiredVolume, { disk, partition }: F
   return { disk, partition: larger };
 }
 
-function ready(settling: VolumePass, wish: DesiredVolume, { disk, partition }: FoundPartition): VolumeState {
+function ready(settling: VolumePass, desired: DesiredVolume, { disk, partition }: FoundPartition): VolumeState {
   const place = { disk: disk.name, index: partition.index };
   // Talos opens STATE before it has read the config, which is stored there.
-  if (wish.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
-  const wanted = wish.isEncrypted ? 'luks' : wish.filesystem === 'none' ? partition.content : wish.filesystem;
+  if (desired.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
+  const wanted = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? partition.content : desired.filesystem;
   if (partition.content !== '' && partition.content !== wanted)
-    return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(wish, partition.content), ...place };
-  const { keys = [] } = wish;
+    return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(desired, partition.content), ...place };
+  const { keys = [] } = desired;
   const lacksKey =
     settling.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
-  if (partition.content === 'luks' && wish.isEncrypted && lacksKey)
+  if (partition.content === 'luks' && desired.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
   // Talos adds the config's other encryption keys only after an existing key has unlocked the volume.
-  if (partition.content !== wanted || (wish.isEncrypted && keys.join() !== partition.keys?.join()))
+  if (partition.content !== wanted || (desired.isEncrypted && keys.join() !== partition.keys?.join()))
     keep(
       settling,
       disk,
-      replacePartition(contentOf(settling, disk.name), { ...partition, content: wanted, ...keysOf(wish) }),
+      replacePartition(contentOf(settling, disk.name), { ...partition, content: wanted, ...keysOf(desired) }),
     );
   return { phase: 'ready', ...place };
 }
@@ -175,25 +175,25 @@ function keysOf({ keys }: DesiredVolume): Pick<Partition, 'keys'> {
   return keys === undefined ? {} : { keys };
 }
 
-function mismatch(wish: DesiredVolume, content: string): string {
-  if (wish.isEncrypted) return `block dev type mismatch: ${content} != luks`;
+function mismatch(desired: DesiredVolume, content: string): string {
+  if (desired.isEncrypted) return `block dev type mismatch: ${content} != luks`;
   if (content === 'luks') return 'volume is encrypted, but no encryption config provided';
-  return `filesystem type mismatch: ${content} != ${wish.filesystem}`;
+  return `filesystem type mismatch: ${content} != ${desired.filesystem}`;
 }
 
 /** 67 sectors for GPT and MBR on a disk that has no table yet. */
 const EMPTY_DISK_OVERHEAD = 67 * 512;
 
-function provision(settling: VolumePass, wish: DesiredVolume): VolumeState {
+function provision(settling: VolumePass, desired: DesiredVolume): VolumeState {
   const { machine } = settling;
   const system = machine.installation?.disk;
   const matching = presentDisks(machine).filter(
     (disk) =>
       disk.readonly !== true &&
-      evaluateDiskExpression(wish.match, disk, system === undefined ? undefined : disk.name === system),
+      evaluateDiskExpression(desired.match, disk, system === undefined ? undefined : disk.name === system),
   );
   if (matching.length === 0) return failed('no disks matched selector for volume');
-  if (wish.type === 'disk' && matching.length > 1)
+  if (desired.type === 'disk' && matching.length > 1)
     return failed(
       `multiple disks matched locator for disk volume; matched disks: [${matching.map(({ name }) => `/dev/${name}`).join(' ')}]`,
     );
@@ -201,39 +201,39 @@ function provision(settling: VolumePass, wish: DesiredVolume): VolumeState {
   let wrong = 0;
   for (const disk of matching) {
     const content = contentOf(settling, disk.name);
-    const isUsable = content.format === '' || (content.format === 'gpt' && wish.type === 'partition');
+    const isUsable = content.format === '' || (content.format === 'gpt' && desired.type === 'partition');
     const available = largestFree(disk.sizeBytes, content)?.size ?? 0;
     const overhead = content.format === '' ? EMPTY_DISK_OVERHEAD : 0;
     if (!isUsable) wrong += 1;
-    else if (available < wish.minBytes + overhead) full += 1;
-    else return createVolumeOn(settling, wish, disk);
+    else if (available < desired.minBytes + overhead) full += 1;
+    else return createVolumeOn(settling, desired, disk);
   }
   return failed(
     `no disks matched for volume (${matching.length} matched selector): ${full} have not enough space, ${wrong} have wrong format, 0 have other issues`,
   );
 }
 
-function createVolumeOn(settling: VolumePass, wish: DesiredVolume, disk: DiskDefinition): VolumeState {
+function createVolumeOn(settling: VolumePass, desired: DesiredVolume, disk: DiskDefinition): VolumeState {
   const content = contentOf(settling, disk.name);
-  const fresh = wish.isEncrypted ? 'luks' : wish.filesystem === 'none' ? '' : wish.filesystem;
-  if (wish.type === 'disk') {
+  const fresh = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? '' : desired.filesystem;
+  if (desired.type === 'disk') {
     keep(settling, disk, { format: fresh, partitions: [] });
     return { phase: 'ready', disk: disk.name };
   }
-  const size = resolveMaxSize(wish, largestFree(disk.sizeBytes, content)?.size ?? 0);
+  const size = resolveMaxSize(desired, largestFree(disk.sizeBytes, content)?.size ?? 0);
   const uuid = seededUuid(
     settling.seed,
-    `${settling.machine.definition.name}/${disk.name}/${wish.id}/${settling.machine.boots}/${settling.machine.run?.apiGeneration}`,
+    `${settling.machine.definition.name}/${disk.name}/${desired.id}/${settling.machine.boots}/${settling.machine.run?.apiGeneration}`,
   );
   const made = allocate(disk.sizeBytes, content, {
-    label: wish.id,
+    label: desired.id,
     size,
     content: fresh,
-    ...keysOf(wish),
+    ...keysOf(desired),
     type: LINUX_FILESYSTEM,
     uuid,
   });
-  const partition = made?.partitions.find(({ label }) => label === wish.id);
+  const partition = made?.partitions.find(({ label }) => label === desired.id);
   if (made === undefined || partition === undefined) return failed('not enough space on disk');
   keep(settling, disk, made);
   return { phase: 'ready', disk: disk.name, index: partition.index };

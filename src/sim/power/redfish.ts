@@ -30,26 +30,26 @@ function refusal(status: number, id: string, text = id): DeviceReply {
   );
 }
 
-export function createRedfishBmc(board: Board, habits: readonly RedfishQuirk[] = []): HttpDevice {
-  const bmc = new RedfishBmc(board, new Set(habits));
+export function createRedfishBmc(board: Board, quirks: readonly RedfishQuirk[] = []): HttpDevice {
+  const bmc = new RedfishBmc(board, new Set(quirks));
   return withBasic((request) => bmc.answer(request));
 }
 
 class RedfishBmc {
   readonly #board: Board;
-  readonly #habits: ReadonlySet<RedfishQuirk>;
+  readonly #quirks: ReadonlySet<RedfishQuirk>;
   readonly #targets: Readonly<Record<string, string>>;
   #startedAt = -Infinity;
 
-  constructor(board: Board, habits: ReadonlySet<RedfishQuirk>) {
+  constructor(board: Board, quirks: ReadonlySet<RedfishQuirk>) {
     this.#board = board;
-    this.#habits = habits;
-    const cd = habits.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };
+    this.#quirks = quirks;
+    const cd = quirks.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };
     this.#targets = {
       Hdd: 'disk',
       Pxe: 'pxe',
       UefiHttp: 'http',
-      ...(!habits.has('dell') && { Usb: 'usb' }),
+      ...(!quirks.has('dell') && { Usb: 'usb' }),
       BiosSetup: 'bios',
       ...cd,
     };
@@ -60,18 +60,18 @@ class RedfishBmc {
       const resource = this.#resources()[path];
       return resource === undefined
         ? refusal(404, 'ResourceMissingAtURI')
-        : json(resource, 200, { etag: this.#habits.has('weak-etag') ? 'W/"1"' : '"1"' });
+        : json(resource, 200, { etag: this.#quirks.has('weak-etag') ? 'W/"1"' : '"1"' });
     }
-    if (this.#habits.has('deaf')) return DONE;
+    if (this.#quirks.has('deaf')) return DONE;
     const sent = fieldsOf(JSON.parse(body));
     if (method === 'POST') return this.#act(path, sent);
     if (headers['if-match'] !== '"1"')
       return refusal(headers['if-match'] === undefined ? 428 : 412, 'PreconditionFailed');
     if (path === DRIVE)
-      return this.#habits.has('xcc')
+      return this.#quirks.has('xcc')
         ? this.#load(sent['Inserted'] === true ? sent : {})
         : refusal(405, 'OperationNotAllowed');
-    if (this.#habits.has('ami') && path === SYSTEM) return refusal(400, 'OperationSupportedInFutureStateURI');
+    if (this.#quirks.has('ami') && path === SYSTEM) return refusal(400, 'OperationSupportedInFutureStateURI');
     return this.#override(fieldsOf(sent['Boot']));
   }
 
@@ -84,7 +84,7 @@ class RedfishBmc {
       Id: '1',
       UUID: machine.definition.uuid.toUpperCase(),
       SerialNumber: machine.definition.serial,
-      ...(this.#habits.has('dell') && {
+      ...(this.#quirks.has('dell') && {
         Manufacturer: 'Dell Inc.',
         SKU: machine.definition.serial,
         SerialNumber: 'CN0BOARD01',
@@ -108,7 +108,7 @@ class RedfishBmc {
     };
     return {
       '/redfish/v1/': { Systems: link('/redfish/v1/Systems') },
-      '/redfish/v1/Systems': this.#habits.has('blades') ? members('/redfish/v1/Systems/0', SYSTEM) : members(SYSTEM),
+      '/redfish/v1/Systems': this.#quirks.has('blades') ? members('/redfish/v1/Systems/0', SYSTEM) : members(SYSTEM),
       '/redfish/v1/Systems/0': { Id: '0', UUID: '5b1ade00-0000-4000-8000-0000000000aa', PowerState: 'On' },
       [SYSTEM]: system,
       [`${SYSTEM}/SD`]: system,
@@ -122,7 +122,7 @@ class RedfishBmc {
         MediaTypes: ['CD', 'DVD'],
         Inserted: media !== undefined,
         Image: media ?? null,
-        Actions: this.#habits.has('xcc') ? {} : { ...action('InsertMedia'), ...action('EjectMedia') },
+        Actions: this.#quirks.has('xcc') ? {} : { ...action('InsertMedia'), ...action('EjectMedia') },
       },
     };
   }
@@ -138,7 +138,7 @@ class RedfishBmc {
       board.simulation.clock.setTimer(LAG_MS, () => board.power(type === 'On'));
     else return refusal(400, 'ActionParameterNotSupported');
     if (type === 'On') this.#startedAt = board.simulation.clock.now();
-    return this.#habits.has('tasks')
+    return this.#quirks.has('tasks')
       ? json({ TaskState: 'Running' }, 202, { location: '/redfish/v1/TaskService/Tasks/1' })
       : DONE;
   }
@@ -152,7 +152,7 @@ class RedfishBmc {
 
   #override(boot: Fields): DeviceReply {
     const { BootSourceOverrideEnabled: enabled, BootSourceOverrideTarget: target, BootSourceOverrideMode: mode } = boot;
-    if (this.#habits.has('ilo')) {
+    if (this.#quirks.has('ilo')) {
       if (this.#board.simulation.clock.now() - this.#startedAt < POST_MS)
         return refusal(400, 'UnableToModifyDuringSystemPOST');
       if (mode !== undefined || target === 'None') return refusal(400, 'PropertyNotWritable');
@@ -160,7 +160,7 @@ class RedfishBmc {
     const source = this.#targets[String(target)];
     if (enabled !== 'Disabled' && (enabled !== 'Once' || source === undefined))
       return refusal(400, 'PropertyValueNotInList');
-    const isKept = enabled === 'Once' && (mode !== undefined || !this.#habits.has('supermicro'));
+    const isKept = enabled === 'Once' && (mode !== undefined || !this.#quirks.has('supermicro'));
     this.#board.chooseBoot(isKept ? source : undefined);
     return DONE;
   }

@@ -53,19 +53,19 @@ export class Listener {
   }
 
   /** Resolves to whether anything has changed. */
-  async become(wish: DesiredListener): Promise<boolean> {
-    this.#isSilent = wish.isSilent;
-    if (!wish.isSilent) for (const socket of this.#mute) socket.destroy();
-    if (wish.key === this.#key) return false;
-    this.#key = wish.key;
-    const next = await wish.make?.();
+  async become(desired: DesiredListener): Promise<boolean> {
+    this.#isSilent = desired.isSilent;
+    if (!desired.isSilent) for (const socket of this.#mute) socket.destroy();
+    if (desired.key === this.#key) return false;
+    this.#key = desired.key;
+    const next = await desired.make?.();
     const previous = this.#generation;
     this.#generation = next;
-    const isSameBoot = wish.bootId === this.#bootId;
-    this.#bootId = wish.bootId;
-    const isMoved = this.#reached.some((address) => !wish.reached.includes(address));
-    this.#reached = wish.reached;
-    if (!isSameBoot || isMoved || (next === undefined && !wish.keepsOpen)) this.#drop(previous);
+    const isSameBoot = desired.bootId === this.#bootId;
+    this.#bootId = desired.bootId;
+    const isMoved = this.#reached.some((address) => !desired.reached.includes(address));
+    this.#reached = desired.reached;
+    if (!isSameBoot || isMoved || (next === undefined && !desired.keepsOpen)) this.#drop(previous);
     else if (previous === undefined) this.#drop(undefined);
     else {
       // A certificate renewal leaves open connections alone. During a hand-over, the old server accepts no new requests.
@@ -73,7 +73,7 @@ export class Listener {
       this.#former.push(previous);
     }
     if (next === undefined) await this.#closeServers();
-    else await this.#listen(wish);
+    else await this.#listen(desired);
     return true;
   }
 
@@ -94,13 +94,13 @@ export class Listener {
     await this.#closeServers();
   }
 
-  async #listen(wish: DesiredListener): Promise<void> {
-    const wanted = this.#isReal ? wish.addresses.map((address) => `${address} ${wish.port}`).join() : 'loopback';
+  async #listen(desired: DesiredListener): Promise<void> {
+    const wanted = this.#isReal ? desired.addresses.map((address) => `${address} ${desired.port}`).join() : 'loopback';
     if (wanted === this.#bound && this.#servers.length > 0) return;
     await this.#closeServers();
-    if (wish.addresses.length === 0) return;
+    if (desired.addresses.length === 0) return;
     const places = this.#isReal
-      ? wish.addresses.map((host) => ({ host, port: wish.port }))
+      ? desired.addresses.map((host) => ({ host, port: desired.port }))
       : [{ host: '127.0.0.1', port: 0 }];
     // Open the sockets in sequence, so that those already open can be closed if an address is missing on this host.
     for (const { host, port } of places) this.#servers.push(await this.#open(host, port));

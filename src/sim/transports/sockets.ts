@@ -266,9 +266,9 @@ class SocketTransport {
     };
   }
 
-  async #adjustOne(id: string, wish: DesiredListener | undefined): Promise<void> {
+  async #adjustOne(id: string, desired: DesiredListener | undefined): Promise<void> {
     const listener = this.#listeners.get(id);
-    if (wish === undefined) {
+    if (desired === undefined) {
       this.#listeners.delete(id);
       await listener?.close();
       return;
@@ -276,7 +276,7 @@ class SocketTransport {
     const current = listener ?? new Listener(this.#options.bindRealAddresses === true);
     this.#listeners.set(id, current);
     // Publish each listener as soon as it is up, even if others are still starting.
-    if (await current.become(wish)) this.#publish();
+    if (await current.become(desired)) this.#publish();
   }
 
   /** Writes the world file at most once per event loop turn. */

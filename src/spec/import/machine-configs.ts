@@ -168,11 +168,11 @@ function isPatch(text: string): boolean {
   return plainDocuments(text).some(
     (document) =>
       (isRecord(document) && ('machine' in document || 'cluster' in document || 'kind' in document)) ||
-      isOperations(document),
+      isJsonPatch(document),
   );
 }
 
-function isOperations(document: unknown): boolean {
+function isJsonPatch(document: unknown): boolean {
   return (
     Array.isArray(document) &&
     document.length > 0 &&

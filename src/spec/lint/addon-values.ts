@@ -23,7 +23,7 @@ interface Addon {
   readonly values: Fields | undefined;
   /** Top-level keys that the add-on lacks, and that indicate values written for an umbrella chart or a whole object. */
   readonly wrappers: readonly string[];
-  readonly problems?: (scene: ValuesContext) => readonly ValuesProblem[];
+  readonly problems?: (context: ValuesContext) => readonly ValuesProblem[];
 }
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
@@ -31,10 +31,10 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   if (kubernetes === undefined) return [];
   return addonsOf(cluster).flatMap(({ title, key, values = {}, wrappers, problems }) => {
-    const scene = { cluster, kubernetes, values };
+    const context = { cluster, kubernetes, values };
     const wrapper = wrappers.find((name) => isRecord(values[name]));
     const found =
-      wrapper === undefined ? [...(problems?.(scene) ?? []), ...clusterDomainProblems(scene)] : [nested(wrapper)];
+      wrapper === undefined ? [...(problems?.(context) ?? []), ...clusterDomainProblems(context)] : [nested(wrapper)];
     return found.map(({ value, message, ...problem }) =>
       findingAt(
         cluster,
@@ -80,7 +80,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
       key: ['features', feature.name, 'install'],
       values: feature.wants.values,
       wrappers: unlessOwn(feature.wants.chart, feature.addon.chart?.name.split('/').slice(-1) ?? []),
-      problems: (scene: ValuesContext) => featureProblems(feature, scene),
+      problems: (context: ValuesContext) => featureProblems(feature, context),
     })),
   ];
   return addons.filter((addon) => addon !== false);

@@ -5,8 +5,8 @@ import { cannotWork, poolProblems, type ValuesProblem, type ValuesContext } from
 
 const POOLS = 'calicoNetwork.ipPools';
 
-export function calicoProblems(scene: ValuesContext): readonly ValuesProblem[] {
-  const { values } = scene;
+export function calicoProblems(context: ValuesContext): readonly ValuesProblem[] {
+  const { values } = context;
   const pools = listAt(values, 'calicoNetwork', 'ipPools')
     .map((pool) => ({
       cidr: textAt(pool, 'cidr') ?? '',
@@ -22,7 +22,7 @@ export function calicoProblems(scene: ValuesContext): readonly ValuesProblem[] {
     textAt(values, 'calicoNetwork', 'clusterRoutingMode') === 'Felix';
   return [
     ...poolProblems(
-      scene,
+      context,
       POOLS,
       pools.map(({ cidr }) => cidr),
     ),
@@ -40,15 +40,15 @@ export function calicoProblems(scene: ValuesContext): readonly ValuesProblem[] {
     pools.some(({ cidr, encapsulation }) => cidr.includes(':') && encapsulation.startsWith('IPIP')) &&
       cannotWork(POOLS, 'has an IPv6 pool with IPIP, which carries only IPv4', 'Write `encapsulation: VXLAN`.'),
     textAt(values, 'calicoNetwork', 'linuxDataplane') === 'BPF' &&
-      !scene.kubernetes.kubeProxy &&
-      !scene.kubernetes.manifests.some((text) => text.includes('kubernetes-services-endpoint')) &&
+      !context.kubernetes.kubeProxy &&
+      !context.kubernetes.manifests.some((text) => text.includes('kubernetes-services-endpoint')) &&
       cannotWork(
         'calicoNetwork.linuxDataplane',
         'is BPF without kube-proxy, so the operator of a new cluster cannot reach the API',
         'Add the ConfigMap tigera-operator/kubernetes-services-endpoint as an inline manifest.',
       ),
     textAt(values, 'flexVolumePath')?.startsWith('/usr/') === true &&
-      scene.cluster.nodes.some(({ talos }) => isAtLeastMinor(talos, '1.14')) &&
+      context.cluster.nodes.some(({ talos }) => isAtLeastMinor(talos, '1.14')) &&
       cannotWork('flexVolumePath', 'is below /usr, which is read-only from Talos 1.14 on'),
   ].filter((problem) => problem !== false);
 }

@@ -8,9 +8,9 @@ import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type Value
 
 type Found = readonly (ValuesProblem | false)[];
 
-export function ciliumProblems(scene: ValuesContext): readonly ValuesProblem[] {
+export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[] {
   return [apiAddress, talosCompatibilityProblems, addresses, dependencies, missingKinds]
-    .flatMap((check) => check(scene))
+    .flatMap((check) => check(context))
     .filter((problem) => problem !== false);
 }
 
@@ -126,8 +126,8 @@ const FAMILIES = [
   { key: 'ipv6', name: 'IPv6', mark: ':', pool: 'fd00::/104' },
 ] as const;
 
-function addresses(scene: ValuesContext): Found {
-  const { kubernetes, values } = scene;
+function addresses(context: ValuesContext): Found {
+  const { kubernetes, values } = context;
   const mode = String(at(values, 'ipam.mode') ?? 'kubernetes');
   if (!['kubernetes', 'cluster-pool'].includes(mode) || isOn(values, 'eni.enabled')) return [];
   return FAMILIES.flatMap(({ key, name, mark, pool }): Found => {
@@ -149,7 +149,7 @@ function addresses(scene: ValuesContext): Found {
       !isOn(values, 'ipMasqAgent.enabled') &&
       !isOn(values, 'nativeRoutingCIDRFromClusterPool');
     return [
-      ...(mode === 'kubernetes' ? [] : poolProblems(scene, poolKey, ranges)),
+      ...(mode === 'kubernetes' ? [] : poolProblems(context, poolKey, ranges)),
       needsRange &&
         !ranges.some((range) => rangesOverlap(range, String(values[nativeKey]))) &&
         cannotWork(nativeKey, 'must contain the pods with `routingMode: native`', `Write ${ranges[0]}.`),

@@ -5,7 +5,7 @@ import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './
 
 const IN_IMAGE = 'Talos has the driver in its image, and no pod can install one';
 
-/** By feature, the values that must stay as Ichor sets them, each with the reason. */
+/** The chart values that must stay as Ichor sets them, with the reason, keyed by feature. */
 const FIXED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   nvidia: {
     'driver.enabled': IN_IMAGE,

@@ -17,7 +17,7 @@ import type { WantedConfig } from '../../../observe/machine-config/wanted-config
 import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
 import { settingProvenance, isUnasked, readRecord, recordedName } from '../../../observe/observer/former-settings.ts';
-import { noteSentSettings, readSentSettings, sentMark } from '../../../observe/observer/sent-settings.ts';
+import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 
 /** At `begun` the file's former settings stay in the record, since a staged config may still apply them. */
@@ -59,7 +59,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       // With `--prune` the observation sets no `wasFound`, so read that from the record.
       const history = settingProvenance(seen, before);
       const isKnown = before?.applied.has(recordedName(seen, before)) === true;
-      const isSent = (one: { readonly place: string }): boolean => sent.has(sentMark(node, markOfPlace(one)));
+      const isSent = (one: { readonly place: string }): boolean => sent.has(sentSettingKey(node, markOfPlace(one)));
       const going = [...gone, ...stored].filter(
         (one) => former.has(markOfPlace(one)) || history(one).mayGo === true || (!isKnown && isSent(one)),
       );
@@ -92,7 +92,7 @@ function desiredSettingMarks({ rendered, digest }: RecordParts, { nodes }: Obser
       config === undefined
         ? settingIdsIn(wanted.config).map((place) => markOf(digest, place))
         : marksOf(config, wanted, digest);
-    return (marks ?? []).map((mark) => sentMark(node, mark));
+    return (marks ?? []).map((mark) => sentSettingKey(node, mark));
   });
 }
 
