@@ -116,7 +116,7 @@ test('a checkout has no link that leads out of it', async () => {
   const { cwd } = await read(follow());
 
   expect(readdirSync(cwd).toSorted()).toEqual(['cluster.yaml', 'inner']);
-  expect(said.at(-1)).toContain('left out: absolute, none, through, up');
+  expect(said.at(-1)).toContain('ignored: absolute, none, through, up');
 });
 
 test("a repository starts no filter, hook or program through the operator's settings", async () => {

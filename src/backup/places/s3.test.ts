@@ -85,7 +85,7 @@ test('a throttled request is repeated after growing pauses, or after the time th
 });
 
 test.each([
-  [503, 'SlowDown', 'throttles', 6],
+  [503, 'SlowDown', 'throttling', 6],
   [403, 'RequestTimeTooSkewed', 'clocks', 0],
   [403, 'QuotaExceeded', 'full', 0],
   [403, 'AccessDenied', 'access key', 0],

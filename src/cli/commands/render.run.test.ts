@@ -299,7 +299,7 @@ patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
 
 it('redacts a password that a patch has as plain text, also in an unknown kind', async () => {
   const patch = '{ apiVersion: v1alpha1, kind: FutureConfig, password: hush-hush }';
-  const text = `${fileOf({ controlPlanes: 1, talos: 'v1.15.0' })}secrets: secrets.yaml\npatches: [${patch}]\n`;
+  const text = `${fileOf({ controlPlanes: 1, talos: 'v1.15.0' })}patches: [${patch}]\n`;
   writeFileSync(join(folder, 'future.yaml'), text);
 
   const { stdout, stderr } = await ichor('render', '--file', 'future.yaml');

@@ -46,7 +46,7 @@ export function renderIdentity(identity: DiskIdentity): string {
     : `{ wwid: ${JSON.stringify(identity.wwid)} }`;
 }
 
-/** Lists disks for a person to choose from. Each has its identity, unless that is the serial number, which is shown anyway. */
+/** Lists disks for a person to choose from. Shows each disk's identifier, without repeating the serial number. */
 export function describeChoices(choices: readonly DiskFacts[], disks: readonly DiskFacts[] = choices): string {
   return choices
     .map((disk) => {

@@ -56,7 +56,7 @@ async function askMember(
         why: 'its etcd has no leader: most of the members are missing',
         isLeaderless: true,
       };
-    // Ask the local member, since otherwise one of another cluster with the same secrets could answer. A learner cannot answer locally.
+    // Ask the local member, or a member of another cluster with the same secrets could answer. A learner cannot answer locally.
     const members = await session.etcdMemberList({ local: !status.isLearner }, short);
     const own = members.find((member) => member.id === status.memberId);
     const list = members.map((member): EtcdMember => ({

@@ -6,7 +6,7 @@ import { fieldsOf, textField } from '../../base/record.ts';
 import type { FormChoice } from '../../render/older-patch.ts';
 import { configValues } from '../../talos/config-values.ts';
 
-/** Undefined for a config from before the documents of 1.14. */
+/** Detects which document kinds of Talos 1.14 the config uses. Undefined for an older format. */
 export function formsIn(running: string): FormChoice | undefined {
   const documents = (configValues(running) ?? []).map(fieldsOf);
   const present = new Set(documents.map((document) => textField(document, 'kind')));

@@ -63,7 +63,7 @@ export interface PowerReading {
   /** Absent where the device cannot tell which machine it controls. */
   readonly machine?: ControlledMachine;
   readonly nextBoot?: BootSource;
-  /** The boot sources that this device offers, if it lists them. A report has them as its own `boots`. */
+  /** The boot sources that this device offers, if it lists them. Reports expose these in their `boots` field. */
   readonly boots?: readonly BootSource[];
 }
 

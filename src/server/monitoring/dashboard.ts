@@ -136,7 +136,7 @@ function panelOf({ type, title, query, legend = '{{cluster}}', unit, good }: Pan
   // A state timeline ignores its value mappings in the colour mode `thresholds`.
   const color = type === 'state-timeline' ? { mode: 'fixed', fixedColor: 'text' } : { mode: 'thresholds' };
   const colours = type === 'timeseries' ? {} : { color, thresholds: { mode: 'absolute', steps } };
-  // A table without a unit is a list of labels.
+  // A table without a unit only lists labels, so its Value column is hidden.
   const hidden = { id: 'organize', options: { excludeByName: { Time: true, Value: unit === undefined } } };
   const format = type === 'table' ? 'table' : 'time_series';
   return {

@@ -25,7 +25,7 @@ export interface MachineConfig {
   readonly address?: string;
   readonly documents: readonly Document[];
   readonly facts?: MachineFacts;
-  /** Patches of the old project that the cluster file keeps as they are; `documents` has their effect already. */
+  /** Imported patches that stay unchanged in the cluster file. They are already applied to `documents`. */
   readonly kept?: KeptPatches;
 }
 

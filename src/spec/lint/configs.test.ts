@@ -18,7 +18,7 @@ describe('arguments of Kubernetes', () => {
     ],
     ['machine: { kubelet: { extraConfig: { maxpods: 200 } } }', 'it has `maxPods`'],
     ['machine: { kubelet: { extraConfig: { maxPods: "200" } } }', 'the value must be a number, but is "200"'],
-    ['machine: { kubelet: { extraConfig: { systemReserved: { cpu: 1 } } } }', 'it is a map of texts'],
+    ['machine: { kubelet: { extraConfig: { systemReserved: { cpu: 1 } } } }', 'must be a map of texts'],
     ['machine: { kubelet: { extraConfig: { shutdownGracePeriod: 60 } } }', 'a duration such as 30s'],
     ['machine: { kubelet: { extraConfig: { defaultPodSysctls: { a: b } } } }', 'from 1.14 on'],
     ['cluster: { apiServer: { extraArgs: { etcd-servers: x } } }', 'Talos sets it itself'],

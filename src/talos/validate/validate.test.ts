@@ -108,7 +108,7 @@ test('a kind that its own tag makes unreadable is a finding like any other', () 
   const text = 'apiVersion: v1alpha1\nkind: !!bool HostnameConfig\nname: !!int a\n';
 
   expect(validateConfig(text, { talos: 'v1.14.1', mode: 'metal' }).load).toEqual([
-    expect.objectContaining({ message: expect.stringContaining('is on "HostnameConfig"') }),
+    expect.objectContaining({ message: expect.stringContaining('does not fit "HostnameConfig"') }),
   ]);
 });
 

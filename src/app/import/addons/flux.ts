@@ -7,7 +7,7 @@ import { repositoryKeys } from './git-login.ts';
 import { importedSecret, readData, type AddonReading } from './reading.ts';
 
 const NAME = 'flux-system';
-/** The fields of a Kustomization or GitRepository that the file expresses, or that do not change what is synced. */
+/** Kustomization and GitRepository fields that are safe to import: the cluster file supports them, or they do not affect syncing. */
 const CARRIED = new Set([
   'path',
   'sourceRef',

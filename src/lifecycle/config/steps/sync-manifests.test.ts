@@ -28,7 +28,7 @@ testJudge(syncManifests, { version: 'v1.36.3' }, [
   ],
   ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'no versioned workload'],
   ['not read', { ...seen(), manifests: unread('the API is silent') }, 'pending', 'the API is silent'],
-  ['not asked for', seen(), 'pending', 'to tell'],
+  ['not asked for', seen(), 'pending', 'to be read'],
 ]);
 
 test('a control plane that has just booted is no reason to fail', async () => {
