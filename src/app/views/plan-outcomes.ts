@@ -197,6 +197,7 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'counts-from-next-boot',
   'volume-grows',
   'volume-on-other-disk',
+  'vm-on-other-host',
   'manifest-stays',
   'manifest-deleted',
   'waits-for-cni',

@@ -5,7 +5,7 @@ import type { HostLoad } from '../../providers/proxmox/port.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { describeQuorumRiskHost } from '../../spec/lint/virtual-machine.ts';
-import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
 const GIB = 2 ** 30;
@@ -79,23 +79,32 @@ export function hostFindings(cluster: Cluster, observation: Observation): readon
         hint: 'Lower `proxmox.memory`, use another host, or change `proxmox.hostReserve`. A host that runs out of memory kills a VM.',
       }),
     );
-  return [...findings, ...colocatedControlPlaneFindings(cluster, observation)];
+  return [...findings, ...migratedVmFindings(cluster, observation)];
 }
 
-/** Reports control plane VMs that migrated onto one host. `ichor check` covers the placement in the file. */
-function colocatedControlPlaneFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
+/** Reports VMs that run on another host than the cluster file names, and control planes that have thereby come to share a host. */
+function migratedVmFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const hostOf = ({ name, proxmox }: NodeSpec): string | undefined => {
     const seen = nodeIn(observation, name);
     return (seen && valueOf(seen.facts.virtualMachine)?.host) ?? proxmox?.host;
   };
   const crowded = describeQuorumRiskHost(cluster, hostOf);
-  const moved = controlPlanes(cluster).find((node) => hostOf(node) !== node.proxmox?.host);
-  if (crowded === undefined || moved === undefined) return [];
-  return [
-    findingAboutNode(moved, {
-      ...byRule('vm-one-host'),
-      message: crowded,
-      hint: `Migrate the VM of ${moved.name} back to ${moved.proxmox?.host}.`,
-    }),
-  ];
+  const moved = cluster.nodes.filter((node) => hostOf(node) !== node.proxmox?.host);
+  const firstPlane = moved.find(({ role }) => role === 'controlplane');
+  return moved.map((node) =>
+    findingAboutNode(
+      node,
+      node === firstPlane && crowded !== undefined
+        ? {
+            ...byRule('vm-one-host'),
+            message: crowded,
+            hint: `Migrate the VM of ${node.name} back to ${node.proxmox?.host}.`,
+          }
+        : {
+            ...byRule('vm-on-other-host'),
+            message: `the VM of ${node.name} is on ${hostOf(node)}, but the cluster file names ${node.proxmox?.host}`,
+            hint: 'Ichor never migrates a VM. Migrate it in Proxmox VE, or correct `proxmox.node`.',
+          },
+    ),
+  );
 }

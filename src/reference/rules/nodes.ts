@@ -126,6 +126,11 @@ export const NODE_RULES = {
     '`proxmox` has no `url`, so Ichor does not create the VM.',
     'Set `proxmox.url` if you want Ichor to create the VM.',
   ],
+  'vm-on-other-host': [
+    'notice',
+    'A VM is on another Proxmox host than the cluster file names.',
+    'Migrate the VM, or correct `proxmox.node`.',
+  ],
   'vm-one-host': [
     'warning',
     'One Proxmox host runs so many control planes that etcd loses quorum if the host fails.',
