@@ -208,13 +208,14 @@ function loadFallback(turn: Turn): void {
 
 /** With `talos.halt_if_installed`, Talos stops before reading a config if it is installed but booted from another medium. */
 function halts(
-  { installation, definition }: Machine,
+  { installation, definition, missingDisks }: Machine,
   { source, image, commandLine = image.kernelArgs }: BootChoice,
 ): boolean {
   const isTold = commandLine?.some((argument) => /^talos\.halt_if_installed=(?:1|true)$/.test(argument)) === true;
   // Every ISO sets `talos.halt_if_installed`, unless its schematic removes that argument.
   const isIso = image === definition.media && definition.platform !== 'container' && !isHaltRemoved(commandLine ?? []);
-  return installation !== undefined && source === 'media' && (isTold || isIso);
+  const isInstalled = installation !== undefined && !missingDisks.includes(installation.disk);
+  return isInstalled && source === 'media' && (isTold || isIso);
 }
 
 /** Talos wipes the system disk, if there is one, and goes through the firmware once more (ResetSystemDiskPartitions). */
