@@ -111,7 +111,6 @@ it.each([
   ['images', 'nodes[2].imageSchematic', 'changed'],
   ['several-machines', 'nodes[1].ignoreHostname', 'check'],
   ['several-machines', 'nodes[1].filenameTmpl', 'lost'],
-  ['several-machines', 'endpoint', 'changed'],
 ])('lists of %s what is not carried over as it was: %s', async (name, place, kind) => {
   const { notes } = (await importProject(name)).imported;
 

@@ -27,6 +27,7 @@ const READING = [
   'plan --offline --observation seen.json',
   'doctor',
   'certificates',
+  'outdated --offline',
   'diff cluster.yaml cluster.yaml',
   'render',
   'render --annotate',

@@ -152,7 +152,10 @@ test('a machine from whose UUID Talos makes no key gets no config that needs one
     { machine: (one) => (one.name === 'w-1' ? { ...one, uuid } : one) },
   );
 
-  expect(await run.apply()).toMatchObject({ exit: 4, message: expect.stringContaining('no `nodeID` key for STATE') });
+  expect(await run.apply()).toMatchObject({
+    exit: 4,
+    message: expect.stringContaining('refuses to derive a `nodeID` key for STATE'),
+  });
 
   const { plan } = await run.plan();
   expect(plan.findings.filter(({ rule }) => rule === 'disk-key')).toMatchObject([{ severity: 'error', node: 'w-1' }]);
