@@ -23,6 +23,7 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
     '[{ one.lan: { username: one, password: { env: P } } }, { one.lan: { username: two, password: { env: P } } }]',
   ],
   [/cipherSuite$/, '[3, 17]'],
+  [/overlay\.name$/, '[rpi_generic, rpi_5]'],
   [/^backup\.retention/, '[1, 2]'],
   [/etcd-backup\.schedule$/, '["@hourly", "@daily"]'],
   [/^backup\.(maxAge|every)/, '[1d, 2d]'],
