@@ -9,7 +9,7 @@ export interface EffectiveMesh {
   readonly endpointFilters: readonly string[];
   readonly hasExtraEndpoints: boolean;
   readonly usesDiscoveryService: boolean;
-  /** The MTU that flannel is told to assume below its tunnel. */
+  /** The underlay MTU that is configured for flannel. */
   readonly flannelMtu: number | undefined;
 }
 
