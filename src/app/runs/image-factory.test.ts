@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { stepOf } from '../../../test/support/step-table.ts';
+import { kindOf } from '../../lifecycle/core/step/step-kind.ts';
+import type { Step } from '../../lifecycle/core/step/step.ts';
+import { bindStep } from '../../lifecycle/subjects.ts';
 import { createSimFactories } from '../../sim/factory/factories.ts';
 import type { ImageWants } from '../../spec/model.ts';
 import { wallClock } from '../../base/system.ts';
@@ -21,7 +25,7 @@ async function prepare({ wants, access, kind = 'apply-config' }: Asked): Promise
   const { context, written } = silentContext('/');
   const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { image: { ...image, ...wants } } } });
   const ready = createStepPreparation(context, cluster, { fetch: factories.fetch, ...access });
-  await ready([{ kind, node: 'cp-1' }], signal);
+  await ready([stepOf(kindOf(bindStep({ kind } as Step)), { fromTalos: 'v1.13.8', talos: 'v1.13.9' })], signal);
   return written.stderr;
 }
 

@@ -31,7 +31,7 @@ export function createStepPreparation(
   host: Host,
   cluster: Cluster,
   access: FactoryAccess,
-): (steps: readonly Pick<Step, 'kind' | 'node'>[], signal: AbortSignal) => Promise<void> {
+): (steps: readonly Step[], signal: AbortSignal) => Promise<void> {
   const provided = new Set<string>();
   return async (steps, signal) => {
     const wanted = pulledImages(cluster, steps).filter(({ node }) => !provided.has(node));

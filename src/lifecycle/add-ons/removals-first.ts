@@ -4,29 +4,19 @@
  */
 import type { Draft } from '../core/step/draft.ts';
 import { undecidedFeatures } from './steps/remove-addon.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { withoutSteps } from '../core/plan/plan.ts';
 
-const CHANGE_NODES: ReadonlySet<string> = new Set([
-  'upgrade',
-  'match-image',
-  'change-config',
-  'change-network',
-  'reboot-for-config',
-  'apply-volumes',
-  'remake-volume',
-  'relayout-node',
-]);
-
 export function removalsFirst({ input, steps }: Draft): readonly Step[] {
-  if (undecidedFeatures(input).length > 0) return withoutSteps(steps, ({ kind }) => !CHANGE_NODES.has(kind));
+  if (undecidedFeatures(input).length > 0) return withoutSteps(steps, (step) => !traitsOf(step).mayBreakAddons);
   const removals = steps.filter(({ kind }) => kind === 'remove-addon');
   const others = steps.filter(({ kind }) => kind !== 'remove-addon');
   const ids = removals.map(({ id }) => id);
   return [
     ...removals,
     ...others.map((step) =>
-      CHANGE_NODES.has(step.kind) ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...ids])] } : step,
+      traitsOf(step).mayBreakAddons ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...ids])] } : step,
     ),
   ];
 }

@@ -1,7 +1,7 @@
 /** A setting that Ichor does not know goes to one node first, whatever the limits allow: a mistake then costs only that node. */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Draft } from '../core/step/draft.ts';
-import { kindOf, sends } from '../core/step/step-kind.ts';
+import { kindOf, sends, traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 
 /** `draft.steps` must be in an order in which they can run, so that the new waits form no cycle. */
@@ -23,7 +23,5 @@ export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] 
 
 /** A node accepts a volume's config before it finds out whether the volume works. Checks that wait for more could form a cycle. */
 function volumeChecksAfter(first: Step, steps: readonly Step[]): readonly string[] {
-  return steps
-    .filter(({ kind, waitsFor }) => kind === 'volume-ready' && waitsFor.join() === first.id)
-    .map(({ id }) => id);
+  return steps.filter((step) => traitsOf(step).verifiesConfig && step.waitsFor.join() === first.id).map(({ id }) => id);
 }

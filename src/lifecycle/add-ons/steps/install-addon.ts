@@ -58,6 +58,7 @@ export const installAddon = defineStep<InstallStep>({
   readsPlatform: true,
   deadlineMs: 20 * 60_000,
   traits: ({ args }) => ({
+    cni: args.addon === 'cni' ? 'install' : undefined,
     isRoutine: true,
     onlyWaits: args.isApplied === true,
     disruptsPods: args.disruptsPods === true,

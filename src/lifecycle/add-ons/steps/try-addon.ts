@@ -22,7 +22,7 @@ export const tryAddon = defineStep<TryStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
-  traits: () => ({ isRoutine: true }),
+  traits: ({ args }) => ({ isRoutine: true, cni: args.addon === 'cni' ? 'test' : undefined }),
   outcome: ({ args }) => ({ does: [`test ${args.title}`] }),
   describe: (step) => `test ${step.args.title} with short-lived pods`,
   judge,

@@ -53,6 +53,7 @@ export const applyConfig = defineStep<ApplyStep>({
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: ({ args: { destroys, confirm, rebuilds } }) => ({
     enrollsMachine: true,
+    pulls: 'installer',
     continuesRebuild: rebuilds === 'cluster',
     destroys: destroys && confirm ? { destroys, confirm } : undefined,
   }),

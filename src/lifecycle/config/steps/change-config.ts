@@ -83,7 +83,9 @@ export const changeConfig = defineStep<ChangeStep>({
   deadlineMs: 10 * 60_000,
   settles,
   sendsConfig: 'other',
-  traits: ({ args }) => ({
+  traits: ({ args, impact }) => ({
+    isIndependent: impact === 'live',
+    mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
     isRoutine: true,
     sends: args.places,

@@ -37,7 +37,7 @@ export const matchImage = defineStep<MatchStep>({
   deadlineMs: 10 * 60_000,
   settles: (_step, difference, config) => isImageRelated(config, difference),
   sendsConfig: 'other',
-  traits: () => ({ isRoutine: true }),
+  traits: () => ({ isRoutine: true, mayBreakAddons: true }),
   outcome: ({ args }) => ({
     does: [],
     settings: [

@@ -60,6 +60,7 @@ export const rebootForConfig = defineStep<RebootStep>({
   deadlineMs: 45 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    mayBreakAddons: true,
     sends: args.places,
     needsComponents: ['etcd', 'kubelet'],
     repairs: args.mends === true,

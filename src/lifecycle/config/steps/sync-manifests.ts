@@ -28,7 +28,7 @@ export const syncManifests = defineStep<SyncStep>({
   readsKubernetes: true,
   readsManifests: true,
   deadlineMs: 15 * 60_000,
-  traits: () => ({ isRoutine: true, isOfStage: true }),
+  traits: () => ({ isRoutine: true, syncsManifests: true, isOfStage: true }),
   outcome: (step) => ({ change: 'upgrade', does: [updateText(step)] }),
   describe: (step) => `${updateText(step)} to ${step.args.version || 'what the config says'}`,
   judge,

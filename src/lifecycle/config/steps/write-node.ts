@@ -24,7 +24,7 @@ export const writeNode = defineStep<WriteStep>({
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
   settles: (step, difference) => step.args.taints === true && isRegistrationOnlyTaint('worker', difference),
-  traits: () => ({ isRoutine: true }),
+  traits: ({ impact }) => ({ isRoutine: true, isIndependent: impact === 'live' }),
   outcome: ({ args }) => ({ does: [], settings: args.changes }),
   describe: (step) => `change the Node ${step.node}: ${step.args.changes.join(', ')}`,
   judge,

@@ -4,6 +4,7 @@
  */
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { waveOf } from '../../../observe/facts/waves.ts';
+import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 export interface DisruptionOrder {
@@ -27,7 +28,9 @@ export function orderDisruptions(
   const first = visits.filter(({ node }) => node === canary);
   const waits = new Map<string, readonly string[]>();
   // Also wait for nodes that an earlier run changed and left unready, although they have no disruptive step now.
-  const unready = steps.filter(({ kind, node }) => kind === 'node-ready' && !visits.some((one) => one.node === node));
+  const unready = steps.filter(
+    (step) => traitsOf(step).milestone === 'joins' && !visits.some(({ node }) => node === step.node),
+  );
   for (const visit of visits.filter(({ node }) => node !== canary)) {
     const isEarlier = ({ node = '' }: Step): boolean =>
       node === canary || waveOf(cluster, node) < waveOf(cluster, visit.node);

@@ -55,7 +55,7 @@ function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step
   const held = new Map<string, HeldStep>();
   for (const step of plan.steps) {
     const look = windowOf(step);
-    const before = isIndependent(step) ? undefined : step.waitsFor.map((id) => held.get(id)).find(Boolean);
+    const before = traitsOf(step).isIndependent ? undefined : step.waitsFor.map((id) => held.get(id)).find(Boolean);
     if (look.kind === 'open' && before === undefined) continue;
     const until = look.kind === 'closed' ? untilText(step, look, cluster) : (before?.until ?? '');
     held.set(step.id, { step, until });
@@ -72,16 +72,13 @@ function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step
 /** Removes postponed steps and their image pulls, since the images might be deleted again before the upgrade. */
 export function withoutPostponed(steps: readonly Step[], postponed: readonly Step[]): readonly Step[] {
   const ids = new Set(postponed.map(({ id }) => id));
-  const upgraded = new Set(postponed.filter(({ kind }) => kind === 'upgrade-kubernetes').map(({ node }) => node));
+  const upgraded = new Set(
+    postponed.filter((step) => traitsOf(step).upgrades === 'kubernetes').map(({ node }) => node),
+  );
   return withoutSteps(
     steps,
-    ({ id, kind, node }) => !ids.has(id) && !(kind === 'pull-kubernetes' && upgraded.has(node)),
+    (step) => !ids.has(step.id) && !(traitsOf(step).pulls === 'kubernetes' && upgraded.has(step.node)),
   );
-}
-
-/** True for a live change that is ordered after other steps only out of caution, and can run without them. */
-export function isIndependent({ kind, impact }: Step): boolean {
-  return impact === 'live' && (kind === 'change-config' || kind === 'write-node');
 }
 
 function untilText(

@@ -70,7 +70,7 @@ export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const idle = waitsForOthers(plan.steps, names);
   const steps = withoutSteps(
     plan.steps,
-    (step) => isSelected(step) && !idle.includes(step.id) && !(isPartial && step.kind === 'sync-manifests'),
+    (step) => isSelected(step) && !idle.includes(step.id) && !(isPartial && traitsOf(step).syncsManifests),
   );
   return {
     ...plan,
@@ -86,10 +86,12 @@ export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
 
 /** The steps that only wait for the CNI on joining nodes, if none of those nodes is selected. */
 function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): readonly string[] {
-  const wait = steps.find(({ id, impact }) => id === 'install-addon/cni' && impact === 'none');
-  const joining = steps.filter(({ id, kind }) => kind === 'node-ready' && wait?.waitsFor.includes(id) === true);
+  const wait = steps.find((step) => traitsOf(step).cni === 'install' && step.impact === 'none');
+  const joining = steps.filter(
+    (step) => traitsOf(step).milestone === 'joins' && wait?.waitsFor.includes(step.id) === true,
+  );
   const isIdle = joining.length > 0 && !joining.some(({ node = '' }) => names.has(node));
-  return isIdle ? ['install-addon/cni', 'try-addon/cni'] : [];
+  return isIdle ? steps.filter((step) => traitsOf(step).cni !== undefined).map(({ id }) => id) : [];
 }
 
 /** Filters steps and preserves their order: the dependents of a dropped step inherit its dependencies. */

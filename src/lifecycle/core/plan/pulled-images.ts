@@ -6,25 +6,18 @@ import { valueOf } from '../../../observe/facts/observation.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { Consent } from '../consent/consent.ts';
 import type { PlanInput } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import type { Traits } from '../step/traits.ts';
 
-/** Step kinds that attach the node's boot medium to a VM. */
-const BOOTING: ReadonlySet<string> = new Set(['create-vm', 'replace-system-disk']);
-/** Step kinds that cause a machine to pull its installer. */
-const PULLING: ReadonlySet<string> = new Set([...BOOTING, 'start-vm', 'apply-config', 'upgrade']);
-
-export function pulledImages(
-  cluster: Cluster,
-  steps: readonly Pick<Step, 'kind' | 'node'>[],
-): readonly RequiredImage[] {
-  const pulling = steps.filter(({ kind }) => PULLING.has(kind));
+export function pulledImages(cluster: Cluster, steps: readonly Step[]): readonly RequiredImage[] {
+  const nodesPulling = (image: Traits['pulls']): ReadonlySet<string | undefined> =>
+    new Set(steps.filter((step) => traitsOf(step).pulls === image).map(({ node }) => node));
+  const [booting, installing] = [nodesPulling('boot-medium'), nodesPulling('installer')];
   return cluster.nodes.flatMap((node) => {
-    const own = pulling.filter((step) => step.node === node.name);
-    if (isContainer(node) || own.length === 0) return [];
-    return [
-      requiredInstaller(cluster, node),
-      ...(own.some(({ kind }) => BOOTING.has(kind)) ? [requiredMedia(cluster, node)] : []),
-    ];
+    if (isContainer(node)) return [];
+    if (booting.has(node.name)) return [requiredInstaller(cluster, node), requiredMedia(cluster, node)];
+    return installing.has(node.name) ? [requiredInstaller(cluster, node)] : [];
   });
 }
 

@@ -10,7 +10,7 @@ import { criticalPathMs } from '../step/estimates.ts';
 import { kindOf, onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Impact, Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
-import { holdDisruptions, isIndependent, withoutPostponed } from './held-steps.ts';
+import { holdDisruptions, withoutPostponed } from './held-steps.ts';
 import { consentsOf, type InvariantInput } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 
@@ -98,7 +98,7 @@ interface Context extends UnattendedInput {
 }
 
 function leftStep(step: Step, context: Context): LeftStep | undefined {
-  const before = isIndependent(step) ? [] : step.waitsFor.flatMap((id) => context.left.get(id) ?? []);
+  const before = traitsOf(step).isIndependent ? [] : step.waitsFor.flatMap((id) => context.left.get(id) ?? []);
   // The plan assumes that an unreachable node is blank, but usually the node is just rebooting.
   if (before.length > 0 && before.every(({ to }) => to === 'cluster')) return { step, to: 'cluster', confirm: [] };
   if (before.length === 0 && traitsOf(step).milestone === 'answers')

@@ -23,9 +23,9 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     whole,
     cluster,
   );
-  const behind = whole.steps.flatMap(({ kind, node = '' }) =>
-    (kind === 'upgrade' || kind === 'upgrade-kubernetes') && !names.has(node) ? node : [],
-  );
+  const behind = whole.steps
+    .filter((step) => traitsOf(step).upgrades !== undefined)
+    .flatMap(({ node = '' }) => (names.has(node) ? [] : node));
   if (whole.path === undefined || behind.length === 0 || plan.steps.length > 0) return plan;
   const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}: run it without --node`;
   const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
@@ -84,7 +84,7 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
     );
   const selected = changing(plan);
   const last = Math.max(...selected.map((node) => waveOf(cluster, node)));
-  const unready = whole.steps.flatMap(({ kind, node = '' }) => (kind === 'node-ready' ? node : []));
+  const unready = whole.steps.filter((step) => traitsOf(step).milestone === 'joins').map(({ node = '' }) => node);
   const isPassed = (node: string): boolean => !selected.includes(node) && waveOf(cluster, node) < last;
   const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;

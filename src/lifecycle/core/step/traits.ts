@@ -74,9 +74,21 @@ export interface Traits {
   /** The step belongs to a cluster rebuild, after the wipes. */
   readonly continuesRebuild?: boolean;
   /** The product that the step upgrades. `control-plane` means Talos on a serving control plane, which also upgrades etcd. */
-  readonly upgrades?: 'kubernetes' | 'control-plane' | undefined;
+  readonly upgrades?: 'kubernetes' | 'talos' | 'control-plane';
+  /** The images that the step makes its machine pull. A machine that gets a boot medium also pulls its installer. */
+  readonly pulls?: 'boot-medium' | 'installer' | 'kubernetes';
   /** The step changes the inputs of Talos' manifests, so the manifest sync must wait for it. */
   readonly precedesManifests?: boolean;
+  /** The step is the manifest sync. */
+  readonly syncsManifests?: boolean;
+  /** The step is ordered after other steps only out of caution, and can run while they are postponed. */
+  readonly isIndependent?: boolean;
+  /** The step may remove an extension, mount or label that an add-on needs. */
+  readonly mayBreakAddons?: boolean;
+  /** The step waits until a setting works that the node has already accepted. */
+  readonly verifiesConfig?: boolean;
+  /** The step's role in providing the pod network. */
+  readonly cni?: 'install' | 'test' | undefined;
   /** The name of the Node that the step deletes. */
   readonly deletesNode?: string;
   /** The step resets the machine through Talos. */

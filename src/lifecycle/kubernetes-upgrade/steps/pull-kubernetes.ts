@@ -15,7 +15,7 @@ export const pullKubernetes = defineStep<PullStep>({
   reads: ['stage'],
   // Allows for four images, each with Talos' 20-minute pull timeout.
   deadlineMs: 90 * 60_000,
-  traits: () => ({ isRoutine: true }),
+  traits: () => ({ isRoutine: true, pulls: 'kubernetes' }),
   outcome: () => NO_OUTCOME,
   describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
   // A completed call is proof enough: a pull returns only once the image is present, and is cheap to repeat.

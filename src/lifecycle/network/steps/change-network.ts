@@ -37,7 +37,13 @@ export const changeNetwork = defineStep<NetworkStep>({
   // Includes time to wait for another node's disruption.
   deadlineMs: 30 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ isRoutine: true, sends: args.places, repairs: args.mends === true, outage: 'interrupt' }),
+  traits: ({ args }) => ({
+    isRoutine: true,
+    mayBreakAddons: true,
+    sends: args.places,
+    repairs: args.mends === true,
+    outage: 'interrupt',
+  }),
   outcome: (step) =>
     isLeftOver(step)
       ? { does: ['keep or revert its trial config'] }

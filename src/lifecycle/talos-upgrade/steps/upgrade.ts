@@ -86,7 +86,9 @@ export const upgrade = defineStep<UpgradeStep>({
   deadlineMs: 110 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
-    upgrades: args.role === 'controlplane' && args.isAfterBoot !== true ? 'control-plane' : undefined,
+    upgrades: args.role === 'controlplane' && args.isAfterBoot !== true ? 'control-plane' : 'talos',
+    pulls: 'installer',
+    mayBreakAddons: true,
     isRoutine: true,
     sends: args.places,
     followsBoot: args.isAfterBoot === true,

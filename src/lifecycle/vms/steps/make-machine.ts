@@ -24,6 +24,7 @@ const common = {
 export const createVm = defineStep<MachineStep>({
   ...common,
   kind: 'create-vm',
+  traits: () => ({ pulls: 'boot-medium' }),
   outcome: ({ args }) => ({
     change: 'add',
     goal: 'add NODES',
@@ -36,6 +37,7 @@ export const createVm = defineStep<MachineStep>({
 export const startVm = defineStep<MachineStep>({
   ...common,
   kind: 'start-vm',
+  traits: () => ({ pulls: 'installer' }),
   outcome: ({ args }) => ({ goal: 'start NODES', does: ['start VM'], settings: args.changes }),
   describe: ({ node, args }) =>
     `start VM ${args.vmid} of ${node}${args.changes === undefined ? '' : `, with ${args.changes.join(', ')}`}`,

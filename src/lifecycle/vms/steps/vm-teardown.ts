@@ -111,7 +111,13 @@ export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
 export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { system: string }>>({
   ...common,
   kind: 'replace-system-disk',
-  traits: (step) => ({ ...downTraits(step), leavesCluster: true, destroys: step.args, ...wipesOf(step.args) }),
+  traits: (step) => ({
+    ...downTraits(step),
+    pulls: 'boot-medium',
+    leavesCluster: true,
+    destroys: step.args,
+    ...wipesOf(step.args),
+  }),
   describe: ({ node, args }) => `give VM ${args.vmid} of ${node} a new system disk, and keep its other disks`,
   outcome: ({ args }) => ({ does: ['replace the system disk'], detail: `VM ${args.vmid} on ${args.host}` }),
   judge: (step, observation) =>

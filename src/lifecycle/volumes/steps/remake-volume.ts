@@ -96,8 +96,10 @@ function documentsOf({ args }: RemakeStep): VolumeDocuments {
 }
 
 function traitsOfRemake({ args }: RemakeStep): Traits {
-  const wipes = { volumes: [args.volume], disks: [] };
-  return args.blockedBy === undefined ? { destroys: args, wipes } : { isOnlyShown: true, takesNodeDown: false, wipes };
+  const common = { wipes: { volumes: [args.volume], disks: [] }, mayBreakAddons: true };
+  return args.blockedBy === undefined
+    ? { ...common, destroys: args }
+    : { ...common, isOnlyShown: true, takesNodeDown: false };
 }
 
 /** Returns the failure for a blocked step, with the manual commands as its hint. */

@@ -17,6 +17,7 @@ export const volumeReady = defineStep<VolumeStep>({
   scope: 'node',
   reads: ['volumes'],
   deadlineMs: 5 * 60_000,
+  traits: () => ({ verifiesConfig: true }),
   describe: (step) => `wait until ${step.args.volume} on ${step.node} is ready`,
   judge,
 });
