@@ -1,4 +1,6 @@
 /** The lives of two operators' clusters, by the commands that they type: up, change a VM, rebuild, destroy. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { example } from '../support/example-world.ts';
 import { operatorShell } from '../support/operator-shell.ts';
@@ -110,6 +112,10 @@ test('a cluster of five VMs comes up, gets a data disk, keeps that and its Secre
   expect(after['scsi1']).toBe(before['scsi1']);
   expect(await witness.get(secret)).toMatchObject({ data: { key: 'c2VhbA==' } });
   await ichor('plan');
+
+  // Simulated Secrets must never replace the real cluster's file.
+  expect(await ichor('secrets save')).toContain('world.json.state/kept.sops.yaml');
+  expect(existsSync(join(shell.folder, 'kept.sops.yaml'))).toBe(false);
 
   expect(await ichor(`destroy ${confirm}`, 4)).toContain('--confirm erase:worker0/scsi1');
   expect(ready(shell)).toEqual(all);

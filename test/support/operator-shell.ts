@@ -62,6 +62,7 @@ export async function operatorShell(text: string) {
   });
 
   return {
+    folder,
     simulation,
     proxmox,
     witness: await witnessOf(simulation, bundle, cluster.endpoint.host),

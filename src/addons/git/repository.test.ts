@@ -46,6 +46,13 @@ test('a branch, a tag and the default branch are fetched by git, as they are com
   ]);
 });
 
+test('a checkout includes Chart.lock, which pins the version of a wrapped chart', async () => {
+  mkdirSync(join(folder, 'chart'));
+  for (const name of ['Chart.lock', 'flake.lock']) writeFileSync(join(folder, 'chart', name), 'dependencies: []\n');
+
+  expect([...(await readCheckout(join(folder, 'chart'))).keys()]).toEqual(['Chart.lock']);
+});
+
 test('a checkout is read as it is on the disk, without what links lead to', async () => {
   const files = await readCheckout(join(folder, 'ops'));
   expect([...files]).toEqual([['apps/cilium.yaml', 'version: 3\n']]);
