@@ -11,7 +11,7 @@ test('a worker is not rebooted without a confirmation, and never for a drill', a
   expect(await run.work(REBOOT)).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm reboot:w-1') });
   expect(await run.work({ verb: 'drill', node: 'w-1' })).toMatchObject({
     exit: 4,
-    message: expect.stringContaining('no drill'),
+    message: expect.stringContaining('cannot run a drill'),
   });
 });
 

@@ -77,8 +77,8 @@ test('a CNI that somebody else has installed is taken as it is, and another one 
   });
   expect(refused).toMatchObject({
     exit: 4,
-    message: expect.stringContaining('the cluster has the network of cilium (DaemonSet kube-system/cilium'),
-    hint: expect.stringContaining('does not exchange the CNI of a running cluster'),
+    message: expect.stringContaining('the cluster runs cilium (DaemonSet kube-system/cilium'),
+    hint: expect.stringContaining('does not replace the CNI of a running cluster'),
   });
 }, 600_000);
 

@@ -125,7 +125,10 @@ test('no node joins with other ranges than the cluster has', async () => {
 
   const result = await run.apply();
 
-  expect(result).toMatchObject({ exit: 4, message: 'w-2 would join with other serviceSubnets than the cluster has' });
+  expect(result).toMatchObject({
+    exit: 4,
+    message: "w-2 would join with serviceSubnets settings that differ from the cluster's",
+  });
   expect(run.simulation.view('w-2').run?.config).toBeUndefined();
 });
 

@@ -64,7 +64,7 @@ test('it is refused where nobody could take the address over, and without a VIP'
   await alone.apply();
   await expect(drillVip(alone)).rejects.toMatchObject({
     code: 'refused',
-    message: 'no other control plane than cp-1 could take the VIP over',
+    message: 'no control plane other than cp-1 could take over the VIP',
   });
   const without = await operatorWorld(file('', [1]));
   await expect(drillVip(without)).rejects.toMatchObject({ code: 'invalid-input' });

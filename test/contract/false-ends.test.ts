@@ -44,7 +44,7 @@ test('a canary that goes back during the next run ends the rollout, with the rea
 
   const result = await run.apply();
 
-  expect(result).toMatchObject({ exit: 3, message: expect.stringMatching(/w-1 went back to v1.13.8.*no such disk/) });
+  expect(result).toMatchObject({ exit: 3, message: expect.stringMatching(/w-1 rolled back to v1.13.8.*no such disk/) });
   expect([...run.simulation.faults.calls].filter(([call]) => call.endsWith(' Upgrade'))).toEqual([['w-1 Upgrade', 1]]);
 });
 

@@ -85,7 +85,7 @@ test('time servers that the first node cannot reach are sent to none', async () 
 
   expect(await run.apply()).toMatchObject({
     exit: 3,
-    message: expect.stringContaining('none of its new time servers'),
+    message: expect.stringContaining('cannot reach any of its new time servers'),
   });
   expect(run.applyModes).toEqual([]);
 });

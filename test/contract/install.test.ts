@@ -105,7 +105,7 @@ describe('an install that fails', () => {
 
     const result = await world.apply();
 
-    expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('took its config 2 times') });
+    expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('accepted its config 2 times') });
     expect(sentTo(world)).toBe(2);
   });
 

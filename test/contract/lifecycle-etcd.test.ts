@@ -53,7 +53,7 @@ test('while one control plane joins as a learner, the next says for whom it wait
   await simulated.apply();
 
   const waits = [...waitsOf(simulated, 'join-etcd/cp-2'), ...waitsOf(simulated, 'join-etcd/cp-3')];
-  expect(waits).toContainEqual(expect.stringMatching(/to join, after cp-[23]: etcd takes one new member at a time/));
+  expect(waits).toContainEqual(expect.stringMatching(/to join, after cp-[23]: etcd accepts one new member at a time/));
   expect(waits).toContainEqual(expect.stringMatching(/is new and still a learner/));
 });
 

@@ -420,7 +420,7 @@ describe('disks that were used before', () => {
     expect(result).toMatchObject({
       exit: 4,
       message: expect.stringMatching(
-        /Talos v1\.12\.4 is installed on \/dev\/nvme0n1 already, and `install\.disk` matches \/dev\/sda/,
+        /Talos v1\.12\.4 is already installed on \/dev\/nvme0n1, and `install\.disk` matches \/dev\/sda/,
       ),
       hint: expect.stringContaining('talos.experimental.wipe=system'),
     });

@@ -322,7 +322,7 @@ test('a run is killed after it has rebooted a node with another name, and the fi
   expect(both.map(({ name }) => name)).toEqual(['cp-1', 'east', 'w-1']);
   expect(plan).toMatchObject({
     steps: [],
-    differences: [{ node: 'w-1', why: expect.stringContaining('Kubernetes knows it as east') }],
+    differences: [{ node: 'w-1', why: expect.stringContaining('its Node is named east') }],
     findings: [],
   });
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });

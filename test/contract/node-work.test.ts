@@ -51,10 +51,11 @@ describe('a cluster of three control planes and a worker', () => {
 
     expect(refused).toMatchObject({
       exit: 4,
-      message: 'w-1 has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image',
+      message:
+        'w-1 has nothing to roll back to: it was never upgraded, or a failed installer deleted the previous image',
     });
     expect(result.exit, result.message).toBe(0);
-    expect(result.message).toBe('w-1 has booted its other system, Talos v1.13.8');
+    expect(result.message).toBe('w-1 has booted its other image, Talos v1.13.8');
     expect(home.simulation.inspect()[3]).toMatchObject({ talos: 'v1.13.8', nodeReady: true });
     expect(bootsOf(home)).toEqual([...before.slice(0, 3), (before[3] ?? 0) + 1]);
   });
@@ -131,7 +132,7 @@ describe('a reset', () => {
 
     const result = await ask(sure, { ...whole, node: 'cp-2' });
 
-    expect(result).toMatchObject({ exit: 4, message: 'etcd would not let cp-2 go: cp-3 is not there' });
+    expect(result).toMatchObject({ exit: 4, message: 'etcd would not let cp-2 leave: cp-3 is unavailable' });
     expect(home.simulation.faults.calls.get('cp-2 Reset')).toBe(1);
   });
 });
@@ -160,7 +161,7 @@ describe('a node is removed', () => {
       ['cp-1', 'cp-2', 'w-1'],
     ]);
     expect(home.simulation.inspect()[2]).toMatchObject({ power: false });
-    expect(again).toMatchObject({ exit: 0, message: 'nothing of cp-3 is left in the cluster' });
+    expect(again).toMatchObject({ exit: 0, message: 'cp-3 is no longer in the cluster' });
   });
 
   test('that was switched off and never comes back, or keeps its disk', async () => {

@@ -50,7 +50,7 @@ const commandLine = once(async () => {
 afterAll(async () => (await commandLine()).lab.close());
 
 describe.each(SECRET_NAMES)('with an outdated %s', (secret) => {
-  const says = new RegExp(`secrets.yaml is outdated.*: cp-1 uses another ${SECRET_TITLES[secret]}\\b`);
+  const says = new RegExp(`secrets.yaml is outdated.*: cp-1 uses a different ${SECRET_TITLES[secret]}\\b`);
   const opensApis = secret !== 'talos-ca' && secret !== 'kubernetes-ca';
   const outdated = once(async () => withOtherSecret((await running()).bundle, secret, (await running()).now));
 
@@ -140,6 +140,6 @@ test('a restore gives a blank control plane no secret that the running ones have
 
   const { text } = await lab.ichor(`restore ${backup} --yes --confirm erase:cp-1`, 4);
 
-  expect(text).toContain('cp-1 uses another etcd CA');
+  expect(text).toContain('cp-1 uses a different etcd CA');
   expect(simulation.view('cp-2').run?.config).toBeUndefined();
 });

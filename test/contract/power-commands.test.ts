@@ -167,7 +167,7 @@ describe('ichor power', () => {
     const { text } = await succeeds('power status');
     expect(text).toContain('w-1 off Redfish https://10.0.9.21/');
     expect(text).toMatch(/cp-2 on IPMI ipmitool .* sol activate/);
-    expect((await succeeds('power off w-1 --yes')).text).toContain('off already');
+    expect((await succeeds('power off w-1 --yes')).text).toContain('already powered off');
 
     await succeeds('power on w-1 --yes');
     expect(machine('w-1').power).toBe(true);

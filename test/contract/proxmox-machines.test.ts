@@ -149,9 +149,7 @@ describe('refused in words, and nothing made', () => {
 
     expect(result).toMatchObject({
       exit: 4,
-      message: expect.stringContaining(
-        'the virtual machine 301 is there on atlas, called web; Ichor did not create it',
-      ),
+      message: expect.stringContaining('the virtual machine 301 exists on atlas, called web; Ichor did not create it'),
     });
     expect(world.simulation.faults.calls.get('proxmox start')).toBeUndefined();
   });

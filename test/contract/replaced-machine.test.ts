@@ -44,7 +44,7 @@ describe('a machine is replaced under the same name', () => {
     expect(result.exit).toBe(4);
     expect(errors.map(({ node }) => node)).toEqual(replaced);
     for (const { message, hint } of errors) {
-      expect(message).toContain('is another one: its hardware addresses are 00:23:24:00:00:1');
+      expect(message).toContain('is a different machine: its hardware addresses are 00:23:24:00:00:1');
       expect(hint).toContain('switch the old machine off');
     }
     expect(after.changes().filter((call) => call.startsWith('new-'))).toEqual([]);

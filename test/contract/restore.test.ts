@@ -129,7 +129,7 @@ describe.each([
     ['under a key that was dropped', withKey({ name: 'key7' }), 'no key of that name'],
     ['of a newer etcd', () => ({ etcd: '3.7.0' }), 'data of etcd 3.7, and etcd 3.6'],
     ['of an etcd two minors back', () => ({ etcd: '3.4.0' }), 'cannot start on it'],
-    ['of a newer Kubernetes', () => ({ kubernetes: 'v1.34.0' }), 'may not read it'],
+    ['of a newer Kubernetes', () => ({ kubernetes: 'v1.34.0' }), 'may be unable to read it'],
     ['of a Kubernetes two minors back', () => ({ kubernetes: 'v1.31.0' }), 'skips a minor'],
     ['of a corrupt etcd', () => ({ alarms: ['CORRUPT'] }), 'CORRUPT'],
   ])('a backup %s is refused before anything changes', async (_, change, message) => {

@@ -277,7 +277,7 @@ test.each(['talos-ca', 'kubernetes-ca', 'aggregator-ca', 'service-account-key'])
     await abandoned.says(/^cp-1 step-done/);
     await abandoned.stop('SIGKILL');
     lab.writeFile('secrets.yaml', before);
-    const stray = /cp-1.* accepts? another .* that neither the bundle nor the file names/;
+    const stray = /cp-1.* accepts? another .* that is in neither the bundle nor the cluster file/;
 
     expect((await lab.ichor(rotate('trustd-token'), 4)).text).toMatch(stray);
     expect((await lab.ichor(rotate(secret))).text).toMatch(stray);

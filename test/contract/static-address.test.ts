@@ -89,7 +89,7 @@ test('a running node gets the key without a reboot, but never an address that it
     { inside: first },
   );
 
-  expect(await world.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('without a way back') });
+  expect(await world.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('with no rollback') });
   expect([metaOf(first), worker(first)?.boots]).toEqual([expect.stringContaining('10.0.4.111/24'), boots]);
 });
 

@@ -50,7 +50,11 @@ test('a worker on new hardware counts as unavailable until it is Ready', async (
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
   expect(fewest()).toBe(2);
   expect(world.events).toContainEqual(
-    expect.objectContaining({ kind: 'step-waiting', node: 'w-1', what: expect.stringContaining('w-3 still joins') }),
+    expect.objectContaining({
+      kind: 'step-waiting',
+      node: 'w-1',
+      what: expect.stringContaining('w-3 is still joining'),
+    }),
   );
 });
 

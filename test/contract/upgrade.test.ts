@@ -250,7 +250,7 @@ describe('a node that does not come back as it should', () => {
     const result = await newer.apply();
 
     expect(result).toMatchObject({ exit: 3, message: expect.stringContaining(message) });
-    expect(result.message).toContain('cp-1 went back to v1.13.8');
+    expect(result.message).toContain('cp-1 rolled back to v1.13.8');
     expect(callsInTurn(on, 'Upgrade')).toEqual(['cp-1 Upgrade 1']);
     expect((await on.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).toEqual([false, false]);
   });

@@ -208,7 +208,7 @@ describe('ichor serve config', () => {
     await restartWith(renderBundle(await withOtherSecret(parseBundle(current), 'trustd-token')));
     await simulator.command({ machine: 'w-1', fault: { kind: 'boot-entry', entry: 'reset' } });
 
-    await server.waitFor('secrets.yaml is outdated: cp-1 uses another trustd token');
+    await server.waitFor('secrets.yaml is outdated: cp-1 uses a different trustd token');
     expect(server.output()).not.toContain('"kind":"served"');
     await restartWith(current);
     await server.waitFor('"kind":"served"');

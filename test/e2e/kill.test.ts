@@ -163,7 +163,7 @@ describe('killed after every changing call, and calls that break', () => {
     await running.waitFor('cp-3: the request was accepted');
     await scene.kill(running);
 
-    expect(running.output()).toContain('cp-1: the answer was lost');
+    expect(running.output()).toContain('cp-1: the response was lost');
     await scene.simulator.clear();
   });
 

@@ -71,7 +71,7 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
 
   expect(await vm()).toBeNull();
   expect([bootOf('lancer')?.stage, bootOf('acebase')?.stage]).toEqual(['maintenance', 'maintenance']);
-  expect(await ichor('destroy --yes')).toContain('nothing of tiles is left to wipe');
+  expect(await ichor('destroy --yes')).toContain('tiles has nothing left to wipe');
 }, 600_000);
 
 // @proves S2-1 S2-25 S2-26 F2-13 F3-24

@@ -53,7 +53,7 @@ describe('a cluster whose machine is still to be made', () => {
     const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
     expect(code).toBe(2);
-    expect(stdout).toMatch(/create VM 301 for cp-1 on atlas.*no machine of that Proxmox cluster has the number 301/);
+    expect(stdout).toMatch(/create VM 301 for cp-1 on atlas.*no VM in that Proxmox cluster has the ID 301/);
     expect(stdout).toMatch(/cp-1: 4 cores, 8 GiB, disk of 64 GiB on local-lvm, vmbr0, MAC 02:/);
     expect([await calls('create'), await calls('download-url')]).toEqual([0, 0]);
   });
@@ -181,7 +181,7 @@ describe('a cluster whose machine is still to be made', () => {
 
     expect(result.code).toBe(4);
     expect(result.stderr).toMatch(
-      /cp-1: the virtual machine 301 is there on atlas, called cp-1; Ichor did not create it/,
+      /cp-1: the virtual machine 301 exists on atlas, called cp-1; Ichor did not create it/,
     );
     expect([await calls('create'), await calls('start')]).toEqual([1, before]);
   });

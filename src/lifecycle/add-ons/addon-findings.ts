@@ -16,7 +16,7 @@ export function unresolvedAddonFindings(wanted: WantedAddon, { installed, foreig
     ...(overwrites ? [] : edits).map((message): Finding => ({
       ...byRule('addon-edited'),
       message,
-      hint: `To keep the edit, put it into the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
+      hint: `To keep the edit, add it to the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
     })),
     ...(adopts ? [] : foreignSecrets).map((secret): Finding => ({
       severity: 'notice',

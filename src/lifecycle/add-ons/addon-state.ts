@@ -77,5 +77,5 @@ export function isApplied(wanted: WantedAddon, state: AddonState): boolean {
 
 export function podsHint(object: string): string {
   const [, namespace = 'kube-system'] = /^\S+ ([^/\s]+)\//.exec(object) ?? [];
-  return `\`kubectl get pods -n ${namespace} -o wide\` and \`kubectl get events -n ${namespace}\` say more.`;
+  return `\`kubectl get pods -n ${namespace} -o wide\` and \`kubectl get events -n ${namespace}\` show details.`;
 }

@@ -17,7 +17,7 @@ export function isManagedByGitOps(cluster: Cluster, installed: string | undefine
 export function originText({ cniInGit }: Observation): string {
   if (cniInGit === undefined) return '';
   if (cniInGit.kind === 'unread' || cniInGit.value === null)
-    return `; version and values are those of the cluster file${cniInGit.kind === 'read' ? ', since Git has no chart of it' : ''}`;
+    return `; the version and values come from the cluster file${cniInGit.kind === 'read' ? ', since Git has no chart for it' : ''}`;
   const { place, version } = cniInGit.value;
   return `; ${version === undefined ? 'its values come' : `version ${version} and the values come`} from Git: ${place}`;
 }
@@ -30,8 +30,8 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
     return [
       {
         ...byRule('cni-not-from-git'),
-        message: `${title} is installed as the cluster file says, and not as Git has it: ${cniInGit.why}`,
-        hint: 'If Git has another version or other values, its first sync restarts the network of every node. Name a copy of the repository on this computer with `checkout:`, or write the same version and values into `network.cni`.',
+        message: `${title} is installed from the cluster file, not from Git: ${cniInGit.why}`,
+        hint: 'If Git has a different version or values, the first sync restarts the network of every node. Point `checkout:` at a local copy of the repository, or set the same version and values in `network.cni`.',
         ...where,
       },
     ];
@@ -42,8 +42,8 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
       : [
           {
             ...byRule('cni-differs-from-git'),
-            message: `\`network.cni\` differs from ${place} in Git, which is what is installed: ${differences.join('; ')}`,
-            hint: 'Leave version and values out of `network.cni`, or change them in Git.',
+            message: `\`network.cni\` differs from ${place} in Git, which takes precedence: ${differences.join('; ')}`,
+            hint: 'Omit the version and values from `network.cni`, or change them in Git.',
             ...where,
           },
         ]),

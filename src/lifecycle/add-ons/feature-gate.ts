@@ -30,7 +30,7 @@ export async function findUnmetPrerequisite(
       registered.find(({ internalIps }) => internalIps.includes(address));
     const asked = {
       reader: createNodeReader(connection.session, signal),
-      kubernetesNode: async () => node ?? 'Kubernetes knows no such node',
+      kubernetesNode: async () => node ?? 'the node is not registered in Kubernetes',
       configMap: async () => undefined,
     };
     const answers = await Promise.all(probes.map((probe) => askNode(probe, asked, signal)));

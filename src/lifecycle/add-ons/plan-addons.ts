@@ -124,7 +124,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   const change = versionChange(recipe, running);
   const findings = updateFindings(recipe, change, running.preview);
   if (change !== undefined && isDowngrade(change) && findings.every(({ severity }) => severity !== 'error')) {
-    const loss = `${recipe.title} goes back from ${change.from} to ${change.to}, which may not read what the newer version has stored`;
+    const loss = `${recipe.title} is downgraded from ${change.from} to ${change.to}, which may be unable to read the newer version's data`;
     requestConsent(draft, { action: 'downgrade', subject: `addon/${recipe.name}`, loss, need: 'required' });
   }
   const changes = [
@@ -169,7 +169,7 @@ function installStep(
         ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
         : installText(recipe, state, observation),
     impact: isThere ? 'none' : 'live',
-    preconditions: ['no other network runs in the cluster', 'its objects belong to nobody else'],
+    preconditions: ['no other network runs in the cluster', 'its objects have no other owner'],
     waitsFor: planned(draft, [
       'kubernetes-api',
       ...earlierSteps(draft, recipe),
@@ -201,7 +201,7 @@ function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefi
       : 'the pods started before their config changed',
     impact: 'live',
     waitsFor: install === undefined ? planned(draft, ['kubernetes-api', ...earlierSteps(draft, recipe)]) : [install.id],
-    waitingFor: `the pods of ${recipe.title} to run its present config`,
+    waitingFor: `the pods of ${recipe.title} to run its current config`,
     estimateMs: ESTIMATES_MS.tryAddon,
   });
 }
@@ -219,7 +219,7 @@ function waitText(installed: AddonObservation | undefined, joining: readonly str
 }
 
 function installText({ name, title }: Recipe, { installed, foreign }: AddonState, seen: Observation): string {
-  if ((installed ?? foreign) !== undefined) return `the cluster does not have ${title} as the file wants it`;
+  if ((installed ?? foreign) !== undefined) return `${title} differs from the cluster file`;
   return `the cluster has no ${title}${name === 'cni' ? originText(seen) : ''}`;
 }
 

@@ -35,12 +35,12 @@ export function findProductConflict(
     running === undefined ? installed?.title : `${running.product} (${running.object}, of ${running.owner})`;
   return isNetwork(step)
     ? {
-        message: `the cluster has the network of ${present ?? 'another CNI'}, and the file asks for ${title}`,
-        hint: `Ichor does not exchange the CNI of a running cluster: pods would lose their network. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}.`,
+        message: `the cluster runs ${present ?? 'another CNI'}, and the file asks for ${title}`,
+        hint: `Ichor does not replace the CNI of a running cluster: pods would lose their network. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}.`,
       }
     : {
         message: `the cluster is synced by ${present ?? 'another tool'}, and the file asks for ${title}`,
-        hint: `Two GitOps tools undo one another's changes. Set the running tool in \`gitops\`, or remove that tool first${installed === undefined ? '' : ': leave `gitops` out of the file and run `ichor apply --confirm remove:addon/gitops`'}.`,
+        hint: `Two GitOps tools undo one another's changes. Set the running tool in \`gitops\`, or remove that tool first${installed === undefined ? '' : ': delete `gitops` from the file and run `ichor apply --confirm remove:addon/gitops`'}.`,
       };
 }
 

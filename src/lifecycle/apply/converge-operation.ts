@@ -76,7 +76,7 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
       work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
     // Keep the rebuild marks: only a user finishes a rebuild.
     end: (run) =>
-      work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing of an earlier run is left' },
+      work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing is left over from an earlier run' },
   };
 }
 
@@ -205,7 +205,7 @@ function pendingEnding(plan: Plan): Ending | undefined {
     return {
       exit: ERROR_CODES['changes-pending'].exit,
       message: `${names.join(', ')} ${plural(names.length, 'waits', 'wait')} for a maintenance window: ${[...new Set(held.map(({ until }) => until))].join(', ')}`,
-      hint: 'Run this again then. `--confirm skip:window` does it now.',
+      hint: 'Run this again during the window, or add `--confirm skip:window` to proceed now.',
     };
   }
   const differences = pendingDifferences(plan);
@@ -229,5 +229,5 @@ function partialRunText(cluster: Cluster, names: ReadonlySet<string>, failing: C
   const done = `nothing is left to do on ${chosen.join(', ')}`;
   return failing === undefined
     ? done
-    : `${done}; the whole cluster is not healthy: ${failing.title}: ${failing.message}`;
+    : `${done}; the cluster as a whole is not healthy: ${failing.title}: ${failing.message}`;
 }

@@ -124,12 +124,12 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
   const [undecided] = undecidedFeatures(input);
   return (
     whyDisruptionMustWait(input.cluster, input.observation, node) ??
-    (undecided === undefined ? undefined : `the cluster still has ${undecided}, which the file does not name`)
+    (undecided === undefined ? undefined : `the cluster still has ${undecided}, which is not in the file`)
   );
 }
 
 const WHY_FOUND =
-  'the nodes were like this before, and the file does not mention it. They stay so; a node that is reinstalled gets only what the file and the defaults of Talos say. `ichor apply --prune` makes the nodes match the file';
+  'the nodes already had these settings, which the file does not mention. They are kept, but a reinstalled node gets only the settings in the file and the Talos defaults. `ichor apply --prune` makes the nodes match the file';
 
 const WHY_SET_ON_NODE =
   'it was set on the node, and the file never had it: it stays, unless `ichor apply --prune` removes it';
@@ -171,22 +171,22 @@ function whyNotApplied(node: string, difference: ConfigDifference, hindrances: C
     case 'restart':
       return unrest ?? unready;
     case 'reboot':
-      return unrest ?? `it takes a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
+      return unrest ?? `it requires a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
     case 'network':
       return (
         unrest ??
         (needsWord
-          ? `if the change is wrong, the only control plane is out of reach for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
+          ? `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
           : unready)
       );
     case 'kubernetes':
       if (replacesCni(difference))
-        return 'the CNI of a running cluster is not exchanged: set the running CNI in the file';
+        return 'the CNI of a running cluster cannot be replaced: set the running CNI in the file';
       if (!affectsTalosManifests(difference))
-        return 'such a document is not added or deleted on a running node: keep it, and switch it with `enabled`';
+        return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
       if (isInlineManifestChange(difference) && change === 'removed')
-        return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` takes it out of the config';
-      return 'it changes objects that Talos has put into the cluster: `ichor apply --confirm sync:manifests` brings them up to date, and leaves those alone that GitOps, Helm or a person owns';
+        return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` removes the manifest from the config';
+      return 'it changes objects that Talos created: `ichor apply --confirm sync:manifests` updates them, except those owned by GitOps, Helm or a person';
     case 'installer':
       return 'only an installer reads it: the node gets it when it is reinstalled';
     case 'reset':
@@ -207,7 +207,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, hindrances: C
 }
 
 function renameText(node: string, before: string): string {
-  return `Kubernetes knows it as ${before}. ${confirmText([`rename:${node}`])} renames it, with a reboot and a new Node`;
+  return `its Node is named ${before}. ${confirmText([`rename:${node}`])} renames it, with a reboot and a new Node`;
 }
 
 function whyInert(

@@ -65,7 +65,11 @@ test('a node that keeps its Talos and its kubelet does not hold the others', () 
 
 test.each([
   ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'cannot be downgraded'],
-  ['an old Kubernetes that stays', versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']), 'which the file keeps'],
+  [
+    'an old Kubernetes that stays',
+    versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']),
+    'which the file still specifies',
+  ],
 ])('%s has no path, and it says why', (_, wish, why) => {
   expect(versionPath(wish)).toEqual({
     stages: [],

@@ -56,7 +56,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
         : stuckAt(
             stages,
             'talos',
-            `Talos ${hop.version} does not run Kubernetes ${kubernetes.runs}, which the file keeps`,
+            `Talos ${hop.version} does not support Kubernetes ${kubernetes.runs}, which the file still specifies`,
           );
     const version = nextKubernetes(kubernetes.runs, kubernetes.wants);
     if (version === undefined)
@@ -70,7 +70,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
       kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
     const unfit = talos.find((node) => !runsKubernetes(node.runs, lowerOf(stage, node.kubelet)));
     if (unfit !== undefined)
-      return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not run Kubernetes ${stage}`);
+      return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not support Kubernetes ${stage}`);
     stages.push({ part: 'kubernetes', version: stage, nodes: [] });
     kubernetes = { runs: stage, wants: kubernetes.wants };
   }

@@ -150,7 +150,7 @@ function pathFinding(path: string, barred: readonly string[]): Finding {
     message: `the upgrade goes through these versions: ${path}`,
     hint:
       barred.length === 0
-        ? 'This plan has the steps of the first stage. `ichor apply` goes on with the others, and plans each when the one before is done.'
+        ? 'This plan has the steps of the first stage. `ichor apply` then plans and runs each later stage in turn.'
         : `No later stage begins while there is an error about ${barred.join(', ')}.`,
   };
 }

@@ -63,7 +63,7 @@ function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Find
     severity: 'error',
     rule: 'boot-media-too-old',
     message: `${node.name} waits in Talos ${talos}, which refuses its config for ${node.talos}: it does not know ${kinds.slice(0, 3).join(', ')}${kinds.length > 3 ? ` and ${kinds.length - 3} more` : ''}`,
-    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` says where it is, \`ichor image usb\` writes a USB drive. A new cluster can also start with \`talos: ${talos}\`, and be upgraded then.`,
+    hint: `Boot it from an image of ${node.talos}: \`ichor image urls\` prints the URL, and \`ichor image usb\` writes a USB drive. A new cluster can also start with \`talos: ${talos}\`, and be upgraded later.`,
   });
 }
 

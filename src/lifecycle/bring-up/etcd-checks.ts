@@ -86,7 +86,7 @@ function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
   return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),
-    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none: no new etcd is bootstrapped beside it`,
+    message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none, so Ichor does not bootstrap a new etcd`,
     hint: [
       `If etcd is still starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, etcd has permanently lost quorum.`,
       RECOVER,
@@ -113,8 +113,8 @@ function separateFinding(clusters: readonly SeparateEtcd[], observation: Observa
   const others = clusters.filter((cluster) => cluster !== inUse);
   const advice =
     inUse === undefined
-      ? `Ichor cannot tell which one is in use: look at each with \`kubectl --server https://ADDRESS:6443 get nodes,pods -A\`, and reset all but that one. ${others.map((cluster) => `To give up the cluster of ${cluster.nodes.join(', ')}: ${commandsFor(cluster)}`).join('. ')}.`
-      : `The cluster of ${inUse.nodes.join(', ')} is the one in use. Reset ${others.flatMap(({ nodes }) => nodes).join(', ')}: ${others.map(commandsFor).join(', ')}. What was written to the other cluster is lost with that.`;
+      ? `Ichor cannot tell which one is in use: inspect each with \`kubectl --server https://ADDRESS:6443 get nodes,pods -A\`, and reset all but that one. ${others.map((cluster) => `To give up the cluster of ${cluster.nodes.join(', ')}: ${commandsFor(cluster)}`).join('. ')}.`
+      : `The cluster of ${inUse.nodes.join(', ')} is the one in use. Reset ${others.flatMap(({ nodes }) => nodes).join(', ')}: ${others.map(commandsFor).join(', ')}. This erases all data written to the other cluster.`;
   return {
     ...byRule('separate-etcds'),
     message: `the control planes belong to ${clusters.length} separate etcd clusters: ${clusters.map(describeCluster).join('; ')}`,

@@ -37,7 +37,7 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
     nodeIn(input.observation, name)?.reached.kind === 'unreachable' ? name : [],
   );
   const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
-  const result = `this makes a new, empty cluster, and ends the pods on ${kept.join(', ')}`;
+  const result = `this creates a new, empty cluster, and stops the pods on ${kept.join(', ')}`;
   const warning = (message: string, hint: string): readonly Finding[] => [{ ...byRule('new-cluster'), message, hint }];
   const unless = `If no control plane turns out to have etcd data, ${result}`;
   if (away.length > 0)

@@ -80,14 +80,14 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
         severity: 'error',
         rule: 'no-identity',
         message: `${node.name} cannot be found: its address comes from DHCP, and nothing in the file identifies it`,
-        hint: `Give it \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists what is there); a running node can be reached with \`--at ${node.name}=ADDRESS\`.`,
+        hint: `Set its \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists the machines); a running node can be reached with \`--at ${node.name}=ADDRESS\`.`,
       }),
     ];
   const isSilent = first !== undefined && hint === undefined;
   return [
     findingAboutNode(node, {
       ...byRule('node-unreachable'),
-      message: `${node.name} is not reached: ${isSilent ? ports.map(describePort).join('; ') : why}`,
+      message: `${node.name} is unreachable: ${isSilent ? ports.map(describePort).join('; ') : why}`,
       ...(isSilent ? { hint: portHint(first.state) } : hint === undefined ? {} : { hint }),
     }),
   ];
@@ -112,7 +112,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
     findingAboutNode(node, {
       ...byRule('container-upgrade'),
       message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
-      hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or write \`talos: ${runs}\`.`,
+      hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or set \`talos: ${runs}\`.`,
     }),
   ];
 }
@@ -205,7 +205,7 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
   return [
     findingAboutNode(node, {
       ...byRule('config-rewritten'),
-      message: `${node.name}: with this change its whole config is written in the documents of Talos 1.14, which earlier versions cannot read`,
+      message: `${node.name}: this change rewrites its whole config as Talos 1.14 documents, which earlier versions cannot read`,
       ...(node.role === 'controlplane' && {
         hint: 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials.',
       }),
@@ -220,7 +220,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
   return [
     {
       ...byRule('manifest-behind'),
-      message: `${proxy.object} still runs as before, and Talos now has another manifest for it`,
+      message: `${proxy.object} has not been updated, although its Talos manifest has changed`,
       hint: '`ichor apply --confirm sync:manifests` updates it; so does the next Kubernetes upgrade.',
     },
   ];

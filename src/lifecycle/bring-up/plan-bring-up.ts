@@ -109,7 +109,7 @@ function isGoneForGood(draft: Draft, node: string): boolean {
   const seen = nodeIn(draft.input.observation, node);
   if (seen?.facts.etcd.kind === 'read' || (seen?.reached.kind === 'maintenance' && !draft.barred.has(node)))
     return false;
-  const loss = `etcd is bootstrapped without proof that ${node} has none`;
+  const loss = `etcd is bootstrapped without proof that ${node} has no etcd data`;
   return requestConsent(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 

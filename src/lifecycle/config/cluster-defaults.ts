@@ -54,7 +54,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
     {
       ...byRule('unlike-the-cluster'),
       message: `${unlike.map(({ node }) => node).join(', ')} ${plural(unlike.length, 'has', 'have')} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
-      hint: 'A patch makes all nodes the same: docs/reference/behaviour/upgrades.md.',
+      hint: 'To align the nodes with a patch, see docs/reference/behaviour/upgrades.md.',
     },
   ];
 }

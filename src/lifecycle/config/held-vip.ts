@@ -30,7 +30,7 @@ export function heldVip(draft: Draft): Finding | undefined {
   return {
     ...byRule('vip-held'),
     message: `kube-vip does not get the VIP yet: the running config of ${names.join(', ')} may still make Talos announce the VIP or use it as a node address`,
-    hint: 'The plan says below why that config is left alone, and what lets it change. Then run `ichor apply` again.',
+    hint: 'The plan explains below why that config is not changed, and how to unblock it. Then run `ichor apply` again.',
     ...(where === undefined ? {} : { where }),
   };
 }

@@ -74,9 +74,7 @@ function extensionGaps({ facts }: NodeObservation, wanted: WantedImage): readonl
   if (facts.extensions.kind === 'unread') return [];
   if (wanted.extensions === undefined) {
     const lacking = lackedExtensions({ facts }, wanted).join(', ');
-    return lacking === ''
-      ? []
-      : [`the schematic that the file pins does not have ${lacking}, so the node does not get that`];
+    return lacking === '' ? [] : [`the node does not get ${lacking}, which the pinned schematic lacks`];
   }
   const { added, removed } = diffExtensions(facts.extensions.value, wanted.extensions);
   return [

@@ -40,7 +40,7 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
       const other = await openNode(name, context);
       if (other !== undefined && (await hasAddress(other, vip))) return report(`the VIP ${vip} has moved to ${name}`);
     }
-  report(`the VIP ${vip} did not move: it is silent while the API server of ${node.name} restarts`);
+  report(`the VIP ${vip} did not move: it does not answer while the API server of ${node.name} restarts`);
 }
 
 function hasReadyServer({ observation }: StepContext, name: string): boolean {

@@ -20,8 +20,8 @@ export function drillNode({ node }: { readonly node: string }): Operation {
         draft.inventory.target(node);
         const unrest = whyNotUp(input.cluster, input.observation);
         if (unrest === undefined) return planBoot(draft, node, { drain: false });
-        const hint = 'Nothing was changed. `ichor status` says more.';
-        throw new IchorError('refused', `no drill of ${node} now: ${unrest}`, { hint });
+        const hint = 'Nothing was changed. `ichor status` shows details.';
+        throw new IchorError('refused', `cannot run a drill on ${node} now: ${unrest}`, { hint });
       }),
     measure: (run) => watchReboot(run, node),
   };
@@ -55,7 +55,7 @@ export function drillVip(): Operation<VipHolder> {
         args: { address },
         because: 'you requested it',
         impact: 'live',
-        waitingFor: `another control plane to take ${address} over`,
+        waitingFor: `another control plane to take over ${address}`,
         estimateMs: 10_000,
       });
       return planOf(draft);

@@ -17,7 +17,7 @@ import { disarmAlarm } from './steps/disarm-alarm.ts';
 export function clearAlarms(): Operation<readonly MemberReport[]> {
   return {
     command: 'ichor etcd alarms --clear',
-    goal: 'clear the alarm NOSPACE of etcd',
+    goal: 'clear the etcd NOSPACE alarm',
     sends: 'none',
     withoutLease: 'runs',
     idle: 'etcd has no alarm',
@@ -60,7 +60,7 @@ function corruption(members: readonly MemberReport[]): IchorError {
     'refused',
     `etcd has the alarm CORRUPT, raised for ${names.join(', ')}: disarming would let it serve wrong data`,
     {
-      hint: 'Nothing was changed. Replace that member (`ichor reset NODE`, then `ichor apply`), or restore a backup. If the alarm outlives the member, `ichor talosctl NODE -- etcd alarm disarm` clears it.',
+      hint: 'Nothing was changed. Replace that member (`ichor reset NODE`, then `ichor apply`), or restore a backup. If the alarm persists, `ichor talosctl NODE -- etcd alarm disarm` clears it.',
     },
   );
 }

@@ -132,7 +132,7 @@ function switchedOff({ input }: Draft): readonly Finding[] {
     .map(({ document, path, to }) => `${document} ${path} ${to}`);
   return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
     ...byRule('manifest-stays'),
-    message: `${object} is switched off in the config, and goes on running: neither Talos nor Ichor removes it`,
+    message: `${object} is disabled in the config, but keeps running: neither Talos nor Ichor removes it`,
     hint: `Once another component routes Service traffic, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
 }
@@ -169,7 +169,7 @@ function updated(manifests: readonly ManifestStatus[], version?: string): readon
     : [
         {
           ...byRule('manifest-updated'),
-          message: `Ichor updates from Talos' manifests: ${texts.join(', ')}`,
+          message: `Ichor updates these objects from Talos' manifests: ${texts.join(', ')}`,
         },
       ];
 }
@@ -182,7 +182,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
     args: { version, ...(!hasProxy && { hasNoProxy: true }) },
     because: 'Talos does not update the objects that its manifests created',
     impact: 'live',
-    preconditions: ['objects of GitOps, Helm or a person are left alone'],
+    preconditions: ['objects owned by GitOps, Helm or a person are left alone'],
     waitsFor: after,
     waitingFor: `the new pods of ${hasProxy ? 'kube-proxy and ' : ''}CoreDNS to be ready`,
     estimateMs: ESTIMATES_MS.installAddon,

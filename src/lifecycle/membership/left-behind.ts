@@ -70,7 +70,7 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
     const former = binding && binding.conflict === undefined && formerMember(draft, binding)?.hostname;
     if (!former || former === node.name || (binding.registered?.name === former && !binding.replaces)) return [];
-    const message = `${node.name} is to get the address of ${former}, which is a member of etcd and not in the file`;
+    const message = `${node.name} would get the address of ${former}, which is a member of etcd and not in the file`;
     const loss = `${former} is removed from etcd and Kubernetes, since ${node.name} gets its address`;
     if (requestConsent(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' }))
       return [];
@@ -98,9 +98,9 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     return [
       {
         ...byRule('etcd-member-unnamed'),
-        message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which runs' : ''}`,
+        message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which is running' : ''}`,
         hint: isRunning
-          ? `Give the worker another name, and take the control plane out: \`ichor remove ${shellWord(name)}\`.`
+          ? `Give the worker another name, and remove the control plane: \`ichor remove ${shellWord(name)}\`.`
           : `When that control plane is gone for good, ${confirmText([consentToken(consent)], 'ichor apply')} removes its etcd member.`,
       },
     ];
@@ -122,7 +122,7 @@ export function blockedJoinFindings({ input, inventory, steps }: Draft): readonl
   return [
     {
       ...byRule('etcd-member-missing'),
-      message: `${joining.join(', ')} cannot join: etcd takes no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${plural(missing.length, 'is', 'are')} missing`,
+      message: `${joining.join(', ')} cannot join: etcd accepts no new member while ${missing.map(({ hostname }) => hostname).join(', ')} ${plural(missing.length, 'is', 'are')} missing`,
       hint: missingHint(input.cluster, first),
     },
   ];
@@ -133,5 +133,5 @@ function missingHint({ nodes }: Cluster, { hostname }: EtcdMember): string {
   const command = isWorker
     ? `apply --confirm ${shellWord(`forget:member/${hostname}`)}`
     : `remove ${shellWord(hostname)}`;
-  return `Bring ${hostname} back. If it is gone for good, take it out first: \`ichor ${command}\`.`;
+  return `Bring ${hostname} back. If it is gone for good, remove it first: \`ichor ${command}\`.`;
 }

@@ -38,7 +38,7 @@ export function renumberingFindings(
     ...hiddenNodes(cluster, observation).map((node) =>
       findingAboutNode(node, {
         ...byRule('renumbering-unseen'),
-        message: `${node.name} is not reached, and may still have its old address`,
+        message: `${node.name} is unreachable, and may still have its old address`,
         hint: `Nothing is planned for this node. If it is running, pass its address: \`--at ${shellWord(node.name)}=${registeredNode(node.name, observation)?.internalIps[0] ?? 'ADDRESS'}\`.`,
       }),
     ),
@@ -67,10 +67,10 @@ function moveBlocker(
     const isLeaving = moves.some((move) => move.node.name === holder && confirmed.has(`move:${holder}`));
     return findingAboutNode(node, {
       ...byRule('address-taken'),
-      message: `${where}, which ${holder} has at present`,
+      message: `${where}, which ${holder} currently has`,
       hint: isLeaving
         ? `It moves when ${holder} has moved.`
-        : `Write a free address into the file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
+        : `Set a free address in the cluster file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }
   const unrest = whyDisruptionMustWait(cluster, observation, node.name);
@@ -88,7 +88,7 @@ function moveBlocker(
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      hint: `To move the node, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the further reboots.'} Otherwise restore the old address in the cluster file.`,
+      hint: `To move the node, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file require the additional reboots.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }
@@ -140,7 +140,7 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
     {
       ...byRule('issuer-changes'),
       message: `the tokens of running pods name ${former} as their issuer: if the issuer changes, the Kubernetes API refuses these pods for up to an hour`,
-      hint: `Restart the pods afterwards, also those of kube-system. Or keep the issuer by a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
+      hint: `Restart the pods afterwards, including those in kube-system. Or keep the issuer with a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
     },
   ];
 }

@@ -20,8 +20,8 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
     .map((node) =>
       findingAboutNode(node, {
         ...byRule('ranges-differ'),
-        message: `${node.name} would join with other ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} than the cluster has`,
-        hint: 'Write the values of the running cluster into `network`: the plan shows them.',
+        message: `${node.name} would join with ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} settings that differ from the cluster's`,
+        hint: 'Set the values of the running cluster in `network`: the plan shows them.',
       }),
     );
 }

@@ -84,7 +84,7 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
         {
           ...byRule('link-ambiguous'),
           message: `${node.name}: ${link.addresses.join(', ')} needs one physical link, but there are ${physical.map(describe).join(', ')}`,
-          hint: 'Name the link with `mac` or `link`.',
+          hint: 'Select the link with `mac` or `link`.',
         },
       ];
     }
@@ -113,7 +113,7 @@ function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly Lin
   return [
     {
       ...byRule('link-down'),
-      message: `${node.name}: ${found.name} should have its address, but no cable is connected`,
+      message: `${node.name}: ${found.name} is its primary link, but no cable is connected`,
       hint: 'Is the cable in another port?',
     },
   ];
@@ -138,7 +138,7 @@ function missing(
   return {
     severity,
     rule: 'link-missing',
-    message: `${node.name}: ${use} belongs on ${describeSelector(link.selector)}, which the machine does not have; ${there}`,
+    message: `${node.name}: the config puts ${use} on ${describeSelector(link.selector)}, which the machine does not have; ${there}`,
     hint:
       severity === 'error'
         ? `With its config the machine would lose the network. Correct \`${link.selector.kind === 'name' ? 'link' : 'mac'}\`.`

@@ -23,7 +23,7 @@ export async function dropPlatformAddress(
   const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
   if (to !== '' && isDirect && (await context.reach.portState(to, TALOS_API_PORT, context.signal)) !== 'open')
     throw new IchorError('failed', `${node.name} has the address ${to}, but does not answer there`, {
-      hint: `The node also keeps the address ${from}. Fix the route to ${to}, or write ${from} into the file again.`,
+      hint: `The node also keeps the address ${from}. Fix the route to ${to}, or restore ${from} in the cluster file.`,
     });
   const machine = valueOf(seen.facts.virtualMachine);
   if (platformAddressSource(seen, from) === 'cloud-init' && machine?.kind === 'there')

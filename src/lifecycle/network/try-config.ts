@@ -35,7 +35,7 @@ export async function keepTriedConfig(
   const goal = { config: held.active.text, nodeName };
   const preferred = await withGatewaysPreferred(node, held);
   if (preferred === undefined) return keepIfWorking(node, held, goal, context);
-  context.report(`${name} has its old gateway from its platform too, so it tries the new one with a better metric`);
+  context.report(`${name} also gets its old gateway from its platform, so it tries the new one with a better metric`);
   await node.session
     .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
     .catch(ignoreConnectionLoss);
@@ -63,7 +63,7 @@ const PAUSE_MS = 3_000;
 /** Runs a complete trial of `variant`. The step's own loop cannot, since it treats any config but the file's as foreign. */
 async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
   const { clock, signal } = context;
-  let [why, isSent] = [`${name} to answer by its new gateway`, false];
+  let [why, isSent] = [`${name} to answer through its new gateway`, false];
   for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
     const { node, held } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};
     if (node === undefined || held === undefined) continue;
@@ -106,12 +106,12 @@ async function keepIfWorking(
   if (missing.length > 0)
     return {
       kind: 'retry',
-      why: `${name} to have ${missing.join(' and ')} (is the link there, and the gateway in its network?)`,
+      why: `${name} to have ${missing.join(' and ')} (does the link exist, and is the gateway in its network?)`,
     };
   const results = await testOutboundNetwork(node, held, context.clock.now());
   for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
   if (await closesApiServer(name, held, context))
-    return { kind: 'retry', why: `the firewall of ${name} to let a new connection to port ${KUBERNETES_API_PORT} in` };
+    return { kind: 'retry', why: `the firewall of ${name} to allow a new connection to port ${KUBERNETES_API_PORT}` };
   if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, held.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
   // The node may have reverted during the tests. If so, do not reapply the config.

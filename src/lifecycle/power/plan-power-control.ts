@@ -137,9 +137,9 @@ export function whyNoNetworkWipe({ seen }: Binding, node: NodeSpec): string | un
 }
 
 function whyNotServed({ identity: { macs, uuid, serial }, image }: NodeSpec): string | undefined {
-  if (image.secureboot) return 'with Secure Boot it takes no kernel arguments from a boot server';
+  if (image.secureboot) return 'with Secure Boot it accepts no kernel arguments from a boot server';
   return macs.length === 0 && (uuid ?? serial) === undefined
-    ? 'the file has no `mac`, `uuid` or `serial` by which the boot server would know it'
+    ? 'the file has no `mac`, `uuid` or `serial` by which the boot server could identify it'
     : undefined;
 }
 
@@ -235,7 +235,7 @@ function powerMethodArguments(
     throw new IchorError(failure.code, failure.message, { hint: `Nothing was switched. ${failure.hint ?? ''}`.trim() });
   if (usable === undefined && machine.node.power?.manual === false)
     throw new IchorError('unsupported', `no power method of ${machine.node.name} can ${work}`, {
-      hint: 'Add one under `power`, or remove `manual: false` to be asked.',
+      hint: 'Add one under `power`, or remove `manual: false` to be prompted to do it by hand.',
     });
   return toPowerArguments(machine, usable);
 }

@@ -29,8 +29,8 @@ export function planRollback(draft: Draft, name: string, command: string): reado
   if (isHolderOf(command, draft.inventory.binding(name).registered?.cordonedBy)) return [];
   const target = draft.inventory.target(name);
   if (isContainer(target.spec))
-    throw new IchorError('refused', `${name} is a container, which has no earlier system to boot`, {
-      hint: 'Nothing was changed. Recreate the container from the earlier image with the same volumes, and write that version as `talos:`.',
+    throw new IchorError('refused', `${name} is a container, which has no previous image to boot`, {
+      hint: 'Nothing was changed. Recreate the container from the earlier image with the same volumes, and set that version as `talos:`.',
     });
   return [...addBoot(draft, rollBack, target, {}), ...rollbackFindings(draft, name)];
 }
@@ -92,7 +92,7 @@ export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node:
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
   const loss =
     action === 'stop' || hasPlane
-      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can do without it`
+      ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can tolerate losing it`
       : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
   requestConsent(draft, {
     action,

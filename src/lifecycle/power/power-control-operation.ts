@@ -23,7 +23,7 @@ interface OnNode {
 export function powerOn({ node }: { readonly node: string }): Operation<Power> {
   return {
     ...common('on', node, () => undefined),
-    idle: `${node} is powered on already`,
+    idle: `${node} is already powered on`,
     plan(input, power) {
       const draft = draftOf(withPower(input, node, power));
       planPowerOn(draft, node);
@@ -41,7 +41,7 @@ export function powerOff({
 }: OnNode & { readonly soft?: boolean }): Operation<Power> {
   return {
     ...common('off', node, (draft) => planPowerOff(draft, node, { soft, force })),
-    idle: `${node} is powered off already`,
+    idle: `${node} is already powered off`,
     end: () => ({ exit: 0, message: `${node} is powered off` }),
   };
 }
@@ -65,13 +65,13 @@ export interface BootWork extends OnNode {
 export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false }: BootWork): Operation<Power> {
   const network = from === 'pxe' || from === 'http' ? from : undefined;
   if (wipe && network === undefined)
-    throw new IchorError('invalid-input', `only a boot from the network can wipe the disk, and not one from ${from}`, {
+    throw new IchorError('invalid-input', `only a network boot can wipe the disk, not a boot from ${from}`, {
       hint: 'Use `--from pxe`.',
     });
   if (url !== undefined && ((from !== 'cd' && from !== 'http') || wipe || !/^https?:\/\/[^\s/@]+\/\S+$/.test(url)))
     throw new IchorError(
       'invalid-input',
-      '--url takes an http or https address without a login, for `--from cd` or `--from http`',
+      '--url takes an http or https URL without credentials, for `--from cd` or `--from http`',
     );
   const choiceOf = ({ input: { cluster } }: Draft): BootChoice => {
     const spec = cluster.nodes.find(({ name }) => name === node);
@@ -85,8 +85,8 @@ export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false
     stoppedHint: mayBeOff(node),
     end: (run) =>
       from === 'bios'
-        ? { exit: 0, message: `${node} starts into the setup of its firmware` }
-        : endRestart(run, node, wipe ? 'was served the wiping boot' : `was restarted to boot from ${from}`),
+        ? { exit: 0, message: `${node} is booting into firmware setup` }
+        : endRestart(run, node, wipe ? 'was network-booted to wipe its disk' : `was restarted to boot from ${from}`),
   };
 }
 
@@ -114,7 +114,8 @@ function common(
 }
 
 function withPower(input: PlanInput, node: string, power: Power): PlanInput {
-  if (power?.kind === 'unread') throw new IchorError('failed', `the power of ${node} cannot be read: ${power.why}`);
+  if (power?.kind === 'unread')
+    throw new IchorError('failed', `the power state of ${node} cannot be read: ${power.why}`);
   const add = (seen: NodeObservation): NodeObservation =>
     seen.node === node && power ? { ...seen, facts: { ...seen.facts, power } } : seen;
   return { ...input, observation: { ...input.observation, nodes: input.observation.nodes.map(add) } };

@@ -44,7 +44,7 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   if (state === 'on' || (starts.length === 0 && state !== 'off')) return undefined;
   const isNode = (binding.registered ?? binding.member) !== undefined;
   const isNew = !isNode && (observation.kubernetes.kind === 'read' || isNewCluster(draft));
-  const loss = `${name} is powered on, although Ichor cannot tell whether it is a new machine or a node that was shut down`;
+  const loss = `${name} will be powered on, although Ichor cannot tell whether it is a new machine or a node that was shut down`;
   const isOffered = starts.length > 0 && !isNode && !isNew;
   if (starts.length > 0 && (isNew || (isOffered && offerConsent(draft, 'start', name, loss)))) {
     start(
@@ -60,8 +60,8 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   const why = isNode
     ? 'it is a node of the cluster, and may be off for a reason'
     : isOffered
-      ? 'Ichor cannot tell whether it is installed already'
-      : 'no method can start it';
+      ? 'Ichor cannot tell whether it is already installed'
+      : 'no power method can start it';
   return findingAboutNode(node, {
     ...byRule('powered-off'),
     message: `${name} ${state === 'off' ? 'is powered off' : 'does not answer'}, and this run does not power it on: ${why}`,

@@ -55,7 +55,7 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
   const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
   return {
     exit: 0,
-    message: `${node} has booted its other system${runs === undefined ? '' : `, Talos ${runs}`}`,
+    message: `${node} has booted its other image${runs === undefined ? '' : `, Talos ${runs}`}`,
     hint: isOther
       ? `The file says ${wants}: \`ichor plan\` shows the upgrade that would follow. Set \`talos:\` in the file to the version that the node should run.`
       : '`ichor plan` shows whether the running image matches the cluster file.',
@@ -92,7 +92,7 @@ export function shutdownAll(): Operation {
       if (on !== undefined)
         return { exit: 2, message: `the nodes that answered are off; ${on.message}`, ...optional('hint', on.hint) };
       const others = cluster.nodes.flatMap(({ name }) => (steps.some(({ node }) => node === name) ? [] : name));
-      const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer before, and was not asked`;
+      const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer, and got no shutdown request`;
       return { exit: 0, message: `${cluster.name} is off${left}`, hint: restartInstructions(cluster) };
     },
   };

@@ -89,7 +89,7 @@ function needsPerson(node: string, work: ManualWork | undefined, from?: BootSour
     'unsupported',
     `no power method of ${node} can ${work === undefined ? `boot it from ${from}` : WORKS[work]}`,
     {
-      hint: 'Add one under `power`, or remove `manual: false` to be asked.',
+      hint: 'Add one under `power`, or remove `manual: false` to be prompted to do it by hand.',
     },
   );
 }

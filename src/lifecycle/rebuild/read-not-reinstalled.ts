@@ -40,11 +40,11 @@ export async function readNotReinstalled(
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),
       message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
-      hint: 'Name the CNI in `network.cni`. `ichor import cluster` in an empty folder generates that setting from the running cluster.',
+      hint: 'Set the CNI in `network.cni`. `ichor import cluster` in an empty folder generates that setting from the running cluster.',
     },
     lost.length > 0 && {
       ...byRule('not-reinstalled'),
-      message: `the rebuild does not bring these back, nor what they deploy: ${lost.join(', ')}`,
+      message: `the rebuild does not reinstall these workloads or anything that they deploy: ${lost.join(', ')}`,
       hint: 'Add these workloads to the cluster file or to its Git repository, or install them again afterwards.',
     },
     running === undefined && {

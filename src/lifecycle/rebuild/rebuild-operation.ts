@@ -95,7 +95,7 @@ function rebuilding(
     withoutLease: 'runs',
     converges: true,
     goesOn: isWiping,
-    stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is rebuilt already.`,
+    stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
     async read(parts, input, signal) {
       if (node !== undefined) refuseDuringWhole(input);
       const memory = memoryOf(parts);
@@ -121,7 +121,7 @@ function rebuilding(
 
 const RESUMED: Finding = {
   ...byRule('rebuild-continues'),
-  message: 'an earlier rebuild has wiped the machines and has not ended: this run finishes it, and wipes nothing',
+  message: 'an earlier rebuild wiped the machines but did not complete: this run finishes it, and wipes nothing',
   hint: '`--again` wipes the machines again.',
 };
 
@@ -131,7 +131,7 @@ function isWiping({ steps }: Plan): boolean {
 
 function refuseDuringWhole({ cluster, observation }: PlanInput): void {
   if (!observation.nodes.some((seen) => markOf(seen) === 'cluster')) return;
-  throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not ended`, {
+  throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not finished`, {
     hint: 'Nothing was changed. Finish it first: `ichor apply`.',
   });
 }

@@ -46,7 +46,7 @@ export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPla
 function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup, values: readonly unknown[]): void {
   const { kubernetesCa, secretKeys } = contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
-    throw refusal(`${path} is an etcd database, but not of a Kubernetes cluster`, 'Name another backup.');
+    throw refusal(`${path} is an etcd database, but not of a Kubernetes cluster`, 'Specify another backup.');
   const keys = secretsKeysIn(values);
   const fits = secretKeys.map((used) => ({ ...used, fit: tryDecryptionKeys(used, keys) }));
   const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
@@ -92,7 +92,7 @@ function checkKubernetes({ path, contents }: BackupFacts, { node, config }: Cont
   const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
   if (ahead === 1) return [{ ...byRule('restore-upgrades'), message: `${message}: the restore upgrades the data` }];
   throw refusal(
-    `${message}, which ${ahead < 0 ? 'may not read it' : 'skips a minor version'}`,
+    `${message}, which ${ahead < 0 ? 'may be unable to read it' : 'skips a minor version'}`,
     `Restore the backup on ${contents.kubernetes}: set that version as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,
   );
 }

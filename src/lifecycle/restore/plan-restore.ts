@@ -53,7 +53,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
   const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
   if (first === undefined)
     throw new IchorError('unreachable', 'no control plane answers', {
-      hint: 'Nothing was changed. `ichor discover` lists the machines that answer; write new MACs or addresses into the file.',
+      hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',
     });
   // An install may need consents, so a recovery installs at most the one control plane that it needs.
   const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
@@ -71,7 +71,7 @@ export function planRestore(input: PlanInput, backup: Restoring): Plan {
     gone,
     snapshot: backup.path,
     revision: backup.revision,
-    because: `you restore the data ${backup.from}`,
+    because: `you are restoring the data ${backup.from}`,
     // Start etcd only after new control planes are configured and unwiped ones have rebooted.
     after: joining
       .flatMap((one) => [`wait-configured/${nameOf(one)}`])
@@ -152,7 +152,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
 function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
   if (etcd.lives !== undefined) {
-    const loss = `The running cluster is set back to the data ${from}: all that Kubernetes has stored since is lost`;
+    const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
   for (const node of gone) askToForget(draft, node);
@@ -198,7 +198,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: Nod
       estimateMs: ESTIMATES_MS.restart,
     });
   kubernetesApi.add(draft, {
-    because: 'etcd starts anew',
+    because: 'etcd is restarted',
     waitsFor: planned(draft, [...restored, `clear-restored-alarm/${first.name}`]),
     waitingFor: 'the Kubernetes API to answer on a control plane',
     estimateMs: ESTIMATES_MS.kubernetesApi,

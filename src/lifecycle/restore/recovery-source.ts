@@ -24,7 +24,7 @@ export async function readRecoverySource(
   if (look?.kind === 'whole') return { look };
   if (look !== undefined)
     throw new IchorError('invalid-input', `${file.path} ${look.why}`, {
-      hint: 'Nothing was changed. Name another snapshot. To use the database that a control plane still has, name a file that does not exist.',
+      hint: 'Nothing was changed. Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.',
     });
   const nodes = survivorsIn(observation);
   if (nodes.length === 0) throw noData(file.path, observation);
@@ -34,7 +34,7 @@ export async function readRecoverySource(
   );
   if (newest !== undefined) return { look: { ...newest.database, takenAt: now, modifiedAt: now }, isUnsaved: true };
   throw new IchorError('failed', problems.join('; '), {
-    hint: 'Nothing was changed. Run this again, or name a snapshot that was saved before with `--snapshot`.',
+    hint: 'Nothing was changed. Run this again, or specify an existing snapshot with `--snapshot`.',
   });
 }
 
@@ -50,8 +50,8 @@ export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, 
   const others =
     survivors.length === 0
       ? ''
-      : ` ${present} is saved on this computer first; to recover from that one, name a file that does not exist.`;
-  return `The data comes from ${path}, ${age}: what was written later is lost.${others}`;
+      : ` ${present} is saved on this computer first; to recover from that one, specify a file that does not exist.`;
+  return `The data comes from ${path}, ${age}: later writes are lost.${others}`;
 }
 
 function survivorsIn({ nodes }: Observation): readonly string[] {
@@ -63,7 +63,7 @@ function refuseLivingEtcd(observation: Observation): void {
   if (lives === undefined) return;
   const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
   throw new IchorError('refused', `${lives}: ${why}`, {
-    hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` sets it back to a backup.',
+    hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` rolls etcd back to a backup.',
   });
 }
 
@@ -78,6 +78,6 @@ function noData(path: string, { nodes }: Observation): IchorError {
       hint: 'Nothing was changed. `ichor status` shows the state of each control plane.',
     });
   return new IchorError('not-found', `${path} does not exist, and no control plane has etcd data to save`, {
-    hint: 'Name a snapshot that was saved before. Without one you can only start an empty cluster: `ichor apply`.',
+    hint: 'Specify an existing snapshot. Without one you can only start an empty cluster: `ichor apply`.',
   });
 }

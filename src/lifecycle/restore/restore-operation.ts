@@ -40,7 +40,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     sends: 'configs-if-planned',
     withoutLease: 'runs',
     stoppedHint:
-      'Run the same command again: it starts the restore anew. Do not run `ichor apply` first, which may start an empty cluster.',
+      'Run the same command again: it restarts the restore. Do not run `ichor apply` first, which may start an empty cluster.',
     read: async (parts, input, signal) => ({
       look: await requireIntactDatabase(snapshot),
       planes: await readControlPlanes(parts, input, signal),
@@ -59,7 +59,7 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     ...restore({ snapshot }),
     command: 'ichor recover',
     goal: 'recover etcd',
-    stoppedHint: `Run the same command again. If etcd runs by then, \`ichor restore ${shellWord(path)}\` starts anew and makes the remaining repairs.`,
+    stoppedHint: `Run the same command again. If etcd runs by then, \`ichor restore ${shellWord(path)}\` starts over and makes the remaining repairs.`,
     read: async (parts, input, signal) => ({
       ...(await readRecoverySource(snapshot, input, { reach: parts.tools.reach, signal })),
       planes: await readControlPlanes(parts, input, signal),
@@ -141,7 +141,7 @@ async function readControlPlanes(
     const node = await openNode(name, { reach, signal });
     const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
     if (node === undefined || config === undefined)
-      throw new IchorError('unreachable', `${name} does not show its config`, {
+      throw new IchorError('unreachable', `the config of ${name} cannot be read`, {
         hint: 'Nothing was changed. Run this again.',
       });
     return { node: name, talos: (await node.session.version(node.options)).tag, config };
@@ -154,11 +154,11 @@ function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
 }
 
 function lossText({ now }: PlanInput, look: WholeDatabase): string {
-  const age = look.takenAt === undefined ? 'the file does not say when' : `${ageText(now - look.takenAt)} old`;
+  const age = look.takenAt === undefined ? 'exact age unknown' : `${ageText(now - look.takenAt)} old`;
   return [
     `The data is ${sourceText(look)} (${age}, revision ${look.revision}).`,
     'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
-    'Data in volumes is not set back, and GitOps will apply its repository again.',
+    'Data in volumes is not rolled back, and GitOps will apply its repository again.',
   ].join(' ');
 }
 
@@ -171,7 +171,7 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
     named !== cluster.name &&
       `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
     former.length > 0 &&
-      `the backup has Nodes that the file lacks: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
+      `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
     newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
   ].flatMap((message) => (message === false ? [] : { ...byRule('backup-differs'), message }));
 }

@@ -64,7 +64,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     note: (_, { file, isResumed }) =>
       isResumed
         ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
-        : `${file} is re-encrypted for the same age keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and take it out of \`backup.recipients\`.`,
+        : `${file} is re-encrypted for the same age keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and remove the leaked key from \`backup.recipients\`.`,
     end: (run) => endingOf(run, secret === 'all'),
   };
 }
@@ -108,7 +108,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
     ...plan.findings
       .filter(({ rule }) => rule === NOT_ROTATED)
       .map(({ message, hint }) => `Note: ${message}. ${hint ?? ''}`),
-    `Commit ${file}: older copies of it are out of date, also those in earlier backups.`,
+    `Commit ${file}: older copies of it are out of date, including those in earlier backups.`,
     ...(copy === undefined ? [] : [`An encrypted copy is kept as ${copy}.`]),
     ...(ids.includes('secrets-key')
       ? [

@@ -89,7 +89,7 @@ export function obstacleOf(
   if (foreign !== '')
     return {
       message: `the ${title} of ${foreign} is not the one in ${rotation.file}`,
-      hint: 'If somebody has rotated this secret, get their version of the bundle. `ichor secrets import` reads the present secrets from a control plane.',
+      hint: 'If somebody has rotated this secret, get their version of the bundle. `ichor secrets import` reads the current secrets from a control plane.',
     };
   if (change.name === 'secrets-key' && !overlaps({ nodes }, change)) {
     const isOld = nodes.some((node) => !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.14.0', '1.14'));
@@ -104,8 +104,7 @@ export function obstacleOf(
   const mustReboot = (node: Binding): boolean => rebootsForToken(node) && heldBy(node, change.id)?.running !== 'new';
   if (change.name === 'trustd-token' && planes.length === 2 && planes.some(mustReboot))
     return {
-      message:
-        'before Talos 1.14 it takes a reboot of each control plane, and an etcd of two members can spare neither',
+      message: 'before Talos 1.14 each control plane must reboot, and a two-member etcd would lose quorum',
       hint: 'Add a third control plane, then run `ichor rotate trustd-token`.',
     };
   const pinned = named(({ spec }) => {
@@ -132,7 +131,7 @@ export function obstacleOf(
   const indirect = named(({ seen }) => seen.reached.kind === 'secure' && seen.reached.via !== undefined);
   if (indirect !== '')
     return {
-      message: `${indirect} can only be reached through a control plane, and nodes lose each other while the cluster secret changes`,
+      message: `${indirect} can only be reached through a control plane, and nodes cannot discover each other while the cluster secret changes`,
       hint: 'Run the rotation from a network that reaches every node directly.',
     };
   return undefined;
@@ -160,7 +159,7 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
       'every existing kubeconfig stops working; pods lose the API until all workloads are restarted',
       pause,
     ],
-    'cluster-secret': ['nodes lose each other in discovery until all have the new secret'],
+    'cluster-secret': ['nodes cannot discover each other until all have the new secret'],
   }[change.name].filter((part) => part !== undefined);
   return parts.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${parts.join('; ')}`;
 }

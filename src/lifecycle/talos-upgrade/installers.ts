@@ -48,13 +48,13 @@ export function planInstaller(
   }
   if (
     state.verdict === 'differs' ||
-    offerConsent(draft, 'install', node, `${node} reboots into ${installer}, which it may run already`)
+    offerConsent(draft, 'install', node, `${node} reboots into ${installer}, which it may already be running`)
   )
     return { kind: 'differs', drift };
   draft.differences.push({
     node,
     differences: driftDifferences(drift),
-    why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records that it runs already`,
+    why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
   return { kind: 'same' };
 }

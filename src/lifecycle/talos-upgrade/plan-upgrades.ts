@@ -120,7 +120,7 @@ function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Fi
   return [
     about(node, {
       ...byRule('boot-server-follows'),
-      message: `${node.name} boots from the network at every start: after the upgrade its boot server has to give it ${talos}`,
+      message: `${node.name} boots from the network at every start: after the upgrade its boot server must serve ${talos}`,
       hint: '`ichor serve netboot` serves the new version automatically; for another server run `ichor export netboot` right after the upgrade.',
     }),
   ];
@@ -219,7 +219,10 @@ function refusalsOf(draft: Draft, observed: NodeObservation, wanted: WantedImage
     .filter(({ severity, rule }) => severity === 'error' || rule === 'talos-downgrade')
     .map((finding) =>
       finding.rule === 'talos-downgrade'
-        ? { ...finding, hint: `Set \`talos\` to ${running} or later; \`ichor rollback NODE\` boots what ran before.` }
+        ? {
+            ...finding,
+            hint: `Set \`talos\` to ${running} or later; \`ichor rollback NODE\` boots the previous image.`,
+          }
         : finding,
     );
   // The new Talos must support the Kubernetes version that the cluster runs.

@@ -23,7 +23,7 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
     return talos?.kind !== 'read' || isAtLeastMinor(talos.value, '1.14');
   };
   if (!planes.includes(name) || !planes.every(runsNewer)) return [];
-  const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd does not start there`;
+  const message = `etcd is at 3.7 once all control planes run Talos 1.14: if ${name} ran 1.13 or older before, its etcd will not start after the rollback`;
   const hint =
     'The rollback is safe if the previous image is also Talos 1.14, or if `talosctl etcd downgrade enable 3.6` was run.';
   requestConsent(draft, {
@@ -51,8 +51,8 @@ function newerDocuments(draft: Draft, name: string): readonly Finding[] {
   const unknown = unknownKinds(config.kinds, `v${before}.0`);
   if (unknown.length === 0) return [];
   const named = `${unknown.slice(0, 3).join(', ')}${unknown.length > 3 ? ` and ${unknown.length - 3} more` : ''}`;
-  const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it does not boot there`;
-  const hint = `Unless it ran ${minorOf(talos)} already, reinstall it: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
+  const message = `the config of ${name} has documents that Talos ${before} does not know (${named}): if it ran ${before} before, it will not boot after the rollback`;
+  const hint = `Unless the previous image is also ${minorOf(talos)}, reinstall the node: \`ichor reset\`, then \`ichor apply\` with the older \`talos:\`.`;
   requestConsent(draft, {
     action: 'downgrade',
     subject: `${name}/config`,

@@ -75,9 +75,9 @@ export async function assertRollbackPossible(node: OpenNode): Promise<void> {
   if (last?.isWritten !== false) return;
   throw new IchorError(
     'refused',
-    `${node.name} may have nothing to go back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
+    `${node.name} may have nothing to roll back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,
     {
-      hint: `The node runs as before; a rollback could boot a half-written image. Put a working image into the file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
+      hint: `The node runs as before; a rollback could boot a half-written image. Set a working image in the cluster file, and run \`ichor apply\`. If only the installer's pre-flight checks failed, \`ichor talosctl ${shellWord(node.name)} -- rollback\` is safe.`,
     },
   );
 }

@@ -66,7 +66,7 @@ describe('the run', () => {
 
     expect(on.world.calls).toEqual([]);
     expect(
-      on.events.some((event) => event.kind === 'step-waiting' && event.what.includes('w-2 is away or not Ready')),
+      on.events.some((event) => event.kind === 'step-waiting' && event.what.includes('w-2 is down or not Ready')),
     ).toBe(true);
   });
 

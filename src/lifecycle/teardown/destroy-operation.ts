@@ -41,7 +41,7 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
     end({ input: { cluster }, plan, progress }) {
       const left = unwiped(plan);
       const done =
-        progress.outcomes.length === 0 ? `nothing of ${cluster.name} is left to wipe` : `${cluster.name} is destroyed`;
+        progress.outcomes.length === 0 ? `${cluster.name} has nothing left to wipe` : `${cluster.name} is destroyed`;
       const first = off ? 'Once the machines are powered on, ' : '';
       if (left.length === 0)
         return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
@@ -61,7 +61,7 @@ export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & {
     goal: `destroy ${node}`,
     node,
     withoutLease: 'refused',
-    idle: `nothing of ${node} is left in the cluster`,
+    idle: `${node} is no longer in the cluster`,
     plan: (input) =>
       planOnNode(input, node, (draft) => planNodeTeardown(draft, specOf(input, node), work), { isForGood: true }),
     end({ input, plan }) {

@@ -18,7 +18,7 @@ export function outlivingFindings(
   const findings: readonly (Finding | false)[] = [
     lost.length > 0 && {
       ...byRule('volumes-lost'),
-      message: `these volumes are stored by the cluster itself, and end with it: ${lost.map(({ claim, driver }) => `${claim} (${driver})`).join('; ')}`,
+      message: `these volumes are stored by the cluster itself, and are destroyed with it: ${lost.map(({ claim, driver }) => `${claim} (${driver})`).join('; ')}`,
       hint: 'Back up these volumes first.',
     },
     kept.length > 0 && {
@@ -28,7 +28,7 @@ export function outlivingFindings(
     },
     keep !== undefined && {
       ...byRule('secrets-outlive'),
-      message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets end with it`,
+      message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets are destroyed with it`,
     },
   ];
   return findings.filter((finding) => finding !== false);

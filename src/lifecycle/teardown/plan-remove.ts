@@ -47,7 +47,7 @@ export function planLeaving(
   const binding = draft.inventory.binding(name);
   const { spec: node, seen, member, registered } = binding;
   if (node.role === 'controlplane' && !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
-    throw new IchorError('unreachable', `${name} cannot be taken out of the cluster: etcd has no quorum`, {
+    throw new IchorError('unreachable', `${name} cannot be removed from the cluster: etcd has no quorum`, {
       hint: 'Nothing was changed. Bring the control planes back first.',
     });
   const isThere = isTarget(binding);

@@ -158,7 +158,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
-    throw new IchorError('refused', `${seen.node} is the only member of etcd, which cannot leave`, {
+    throw new IchorError('refused', `${seen.node} is the only member of etcd, so it cannot leave`, {
       hint: `Nothing was changed. ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
   const planes = controlPlanes(input.cluster);
@@ -171,7 +171,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   ].filter((name) => !input.observation.nodes.some((other) => other.node === name && isVoter(other)));
   throw new IchorError(
     'refused',
-    `etcd would not let ${seen.node} go: ${away.join(', ')} ${plural(away.length, 'is', 'are')} not there`,
+    `etcd would not let ${seen.node} leave: ${away.join(', ')} ${plural(away.length, 'is', 'are')} unavailable`,
     {
       hint: `Nothing was changed. A member can leave a three-member etcd only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
     },

@@ -93,7 +93,7 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
 
 /** True if the user has consented to abandon an unreachable machine. */
 export function isForgotten(draft: Draft, node: string): boolean {
-  const loss = `${node} is not waited for: it must never start with its old disk again`;
+  const loss = `Ichor does not wait for ${node}, which must never start with its old disk again`;
   return requestConsent(draft, { action: 'forget', subject: node, node, loss, need: 'override' });
 }
 
@@ -109,7 +109,7 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
   const machine = ownVm(draft, node);
   const because = 'why' in reached ? `${name} does not answer: ${reached.why}` : `${name} is starting or stopping`;
   const way = machine !== undefined && isRebuilt ? unseenDiskText(name, machine) : otherwise;
-  const hint = `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that stays silent. ${way}`.trim();
+  const hint = `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that does not answer. ${way}`.trim();
   const before = draft.steps.length;
   if (machine !== undefined) planMachine(draft, node, seen);
   else if (!off) planStartIfOff(draft, node);
@@ -121,7 +121,7 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
     waitingFor: `${name} to answer`,
     estimateMs: rebootMs(node),
   });
-  const loss = `${name} would lose its config and data, unless it is wiped already`;
+  const loss = `${name} would lose its config and data, unless it is already wiped`;
   // Do not ask yet for a whole-disk wipe on bare metal: that consent names the disk, which is still unknown.
   if (machine !== undefined || !wholeDisk)
     requestConsent(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });

@@ -20,7 +20,7 @@ export function reset(
     stoppedHint: RUN_AGAIN,
     plan: (input) => planOnNode(input, node, (draft) => planReset(draft, { node, what, graceful, off })),
     end({ plan }) {
-      const ending = { exit: 0, message: `${node} is wiped as asked${off ? ', and off' : ''}` } as const;
+      const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;
       const [step] = resetNode.among(plan.steps);
       if (step?.args.end === 'back' && step.args.endsEtcd !== true) return ending;
       const hint =
@@ -43,7 +43,7 @@ export function remove({
   readonly deletesVm?: boolean;
 }): Operation {
   if (keepsDisk && deletesVm)
-    throw new IchorError('invalid-input', '--keep-disk and --delete-vm exclude each other', {
+    throw new IchorError('invalid-input', '--keep-disk and --delete-vm cannot be used together', {
       hint: 'Deleting a VM deletes its disks.',
     });
   return {
@@ -53,7 +53,7 @@ export function remove({
     takesUnlisted: true,
     sends: 'none',
     withoutLease: 'refused',
-    idle: `nothing of ${node} is left in the cluster`,
+    idle: `${node} is no longer in the cluster`,
     stoppedHint: RUN_AGAIN,
     plan: (input) =>
       planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk, deletesVm), { isForGood: true }),

@@ -34,8 +34,8 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
   const systemDisk = found.some((target) => target.systemDisk === true);
   const volumes = found.flatMap((target) => target.volume ?? []);
   if (systemDisk && volumes.length > 0)
-    throw new IchorError('invalid-input', `${volumes.join(', ')} and system-disk cannot be reset in one go`, {
-      hint: 'The system disk is wiped with all that is on it. To wipe a volume on another disk too, name that disk.',
+    throw new IchorError('invalid-input', `${volumes.join(', ')} and system-disk cannot be reset together`, {
+      hint: 'The system disk is wiped completely. To wipe a volume on another disk too, specify that disk.',
     });
   const disks = [...new Set(found.flatMap((target) => target.disk ?? []))];
   const systemPath = systemDisk ? valueOf(seen.facts.systemDisk)?.devPath : undefined;
@@ -95,7 +95,7 @@ function findOne(seen: NodeObservation, name: string): Found {
     if (disk.devPath !== systemPath) return { disk: disk.devPath, ...known };
     if (name === 'system-disk') return { systemDisk: true, ...known };
     throw new IchorError('refused', `${name} is the system disk of ${seen.node}`, {
-      hint: 'Nothing was changed. To wipe the system disk, name it `system-disk`.',
+      hint: 'Nothing was changed. To wipe the system disk, specify `system-disk`.',
     });
   }
   const volume = (valueOf(seen.facts.volumes) ?? []).find(
@@ -127,7 +127,7 @@ function diskText({ devPath, model, sizeBytes, foreign = [], contents, isUnread 
 function volumeLoss(node: string, id: string): string {
   if (id === 'STATE') return `the config of ${node} (STATE)`;
   if (id === 'EPHEMERAL') return `images, logs and pod data on ${node} (EPHEMERAL)`;
-  return id === 'ETCD' ? `the etcd data of ${node} (ETCD)` : `what is on ${id}`;
+  return id === 'ETCD' ? `the etcd data of ${node} (ETCD)` : `the data on ${id}`;
 }
 
 /** A system volume is confirmed by the node's name, and any other volume by its own name. */

@@ -75,7 +75,7 @@ function planUnmarking(draft: Draft): void {
   if (nodes.length === 0) return;
   removeRebuildMarks.add(draft, {
     args: { nodes },
-    because: 'an earlier rebuild has not ended',
+    because: 'an earlier rebuild has not finished',
     impact: 'live',
     waitsFor: draft.steps.map(({ id }) => id),
     waitingFor: 'the marks to be removed',
@@ -89,7 +89,7 @@ function isSilent({ inventory }: Draft, { name }: NodeSpec): boolean {
 
 function otherwiseText({ name, role }: NodeSpec, { isRebuilt }: Teardown): string {
   const forget = `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`;
-  return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` leaves its data. ${forget}` : forget;
+  return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` preserves its data. ${forget}` : forget;
 }
 
 /** Groups the nodes into waves, with bare metal before VMs because it takes longer. */
@@ -157,7 +157,7 @@ function refuseUnlisted(draft: Draft): void {
       },
     );
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
-    const loss = `${name} is a member of etcd that the file lacks, and is not wiped: it must never start with its old disk again`;
+    const loss = `${name} is an etcd member that is not in the file, and is not wiped: it must never start with its old disk again`;
     requestConsent(draft, { action: 'forget', subject: name, loss, need: 'required' });
   }
 }

@@ -96,7 +96,7 @@ function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }
     'refused',
     `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
     {
-      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the other control planes back first. '}To give the cluster up, run \`ichor ${verb}\` without --node.`,
+      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the other control planes back first. '}To wipe the whole cluster, run \`ichor ${verb}\` without --node.`,
     },
   );
 }

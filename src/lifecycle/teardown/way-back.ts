@@ -40,7 +40,7 @@ export function reachabilityAfterWipeFindings(wiping: Wiping): readonly Finding[
 function notDirect({ seen: { reached } }: Wiping): Obstacle {
   if (reached.kind !== 'secure' || reached.via === undefined) return undefined;
   return {
-    why: `is reached only through ${reached.via}, and a machine in maintenance is reached only directly`,
+    why: `is reachable only through ${reached.via}, but maintenance mode needs a direct connection`,
     hint: "Run this from a computer in the node's network.",
   };
 }
@@ -58,7 +58,7 @@ function notFound({ cluster, node, seen }: Wiping): Obstacle {
   if (compareIdentity(node, identity).kind !== 'same')
     return {
       why: `${lead}: the file does not identify it`,
-      hint: `Write \`mac: "${identity.macs[0] ?? '…'}"\` into its entry.`,
+      hint: `Add \`mac: "${identity.macs[0] ?? '…'}"\` to its entry.`,
     };
   if (nearRanges(cluster).length > 0) return undefined;
   return { why: `${lead}: the file has no subnet to search`, hint: 'Write `network.subnet`.' };

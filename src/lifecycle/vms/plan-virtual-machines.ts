@@ -27,7 +27,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
     startVm.add(draft, {
       ...common,
       args: { vmid: found.vmid, host: found.host ?? '', ...(changes.length > 0 && { changes }) },
-      because: `the virtual machine ${found.vmid} is there, and switched off`,
+      because: `the virtual machine ${found.vmid} exists, but is stopped`,
       estimateMs: ESTIMATES_MS.startVm,
     });
     return;
@@ -37,7 +37,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
     args: { vmid: proxmox.vmid ?? 0, host: proxmox.host ?? '', hardware: describeVm(node, proxmox) },
     because:
       fact.kind === 'read'
-        ? `no machine of that Proxmox cluster has the number ${proxmox.vmid}`
+        ? `no VM in that Proxmox cluster has the ID ${proxmox.vmid}`
         : `Ichor cannot tell whether the machine ${proxmox.vmid} exists: ${fact.why}`,
     preconditions: ['no VM or container has this VM ID', 'the storages accept disks and ISO images'],
     estimateMs: ESTIMATES_MS.createVm,

@@ -94,7 +94,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
     draft,
     node,
     of('replace'),
-    `only a new VM can have that: \`ichor remove ${node.name} --delete-vm\`, then \`ichor apply\``,
+    `this change requires a new VM: \`ichor remove ${node.name} --delete-vm\`, then \`ichor apply\``,
   );
   // A stopped VM gets its changes from the step that starts it.
   if (!machine.isRunning) return [];
@@ -102,7 +102,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
     changeVm.add(draft, { ...sketchOf(draft, subject, of('live')), impact: 'live', estimateMs: ESTIMATES_MS.apply });
   if (isMoving && of('network').length > 0) {
     draft.barred.add(node.name);
-    const message = `${node.name} would get another address and another bridge or VLAN at once, and neither could be tried alone`;
+    const message = `${node.name} would change its address and its bridge or VLAN at once, so neither change could be tested alone`;
     const hint = `Apply one change after the other, or run \`ichor rebuild --node ${node.name}\`.`;
     return [findingAboutNode(node, { ...byRule('vm-network-and-address'), message, hint })];
   }
@@ -119,7 +119,7 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
   const isServing = seen.reached.kind === 'secure';
   const held = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
   if (held !== undefined) return reportUnchanged(draft, node, differences, held);
-  const loss = `${node.name} tries another network: if that is wrong, the only control plane is out of reach for 2 minutes`;
+  const loss = `${node.name} tries another network: if that is wrong, the only control plane is unreachable for 2 minutes`;
   if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
       draft,

@@ -84,7 +84,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
   if (machine === undefined) return undefined;
   const system = machine.disks.find(({ role }) => role === 'system');
   if (system === undefined)
-    throw new IchorError('refused', `VM ${machine.vmid} of ${node} boots from no disk that it owns`, {
+    throw new IchorError('refused', `VM ${machine.vmid} of ${node} does not boot from a disk that it owns`, {
       hint: 'Nothing was changed. Check the boot order of the VM in Proxmox.',
     });
   refuseUnclearInstall(draft, node, machine, system);

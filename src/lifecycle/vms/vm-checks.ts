@@ -14,8 +14,8 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
     return [
       findingAboutNode(node, {
         ...byRule('foreign-vm'),
-        message: `${node.name}: the virtual machine ${machine.vmid} is there${machine.name === undefined ? ', and the token has no right to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not create it`,
-        hint: 'The VM is not changed. Choose another `proxmox.vmid`; or, if it is the right one, write its MAC address as `mac` and adopt it.',
+        message: `${node.name}: the virtual machine ${machine.vmid} exists${machine.name === undefined ? ', and the token has no permission to see it' : ` on ${machine.host}, called ${machine.name}`}; Ichor did not create it`,
+        hint: 'The VM is not changed. Choose another `proxmox.vmid`; or, if it is the right one, set its MAC address as `mac` and adopt it.',
       }),
     ];
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];

@@ -105,13 +105,13 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
     case 'all-replaced':
       return error(
         'encryption-keys-replaced',
-        `${document} keeps none of its keys: nothing would open the volume after the next boot`,
+        `${document} keeps none of its keys: nothing could unlock the volume after the next boot`,
         `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then remove the old key.`,
       );
     case 'not-booted':
       return error(
         'encryption-key-removed',
-        `${document} loses a key, and the node has not booted since its config was changed: the other keys may not open the volume yet`,
+        `${document} loses a key, and the node has not booted since its config was changed: the other keys may not unlock the volume yet`,
         `Run \`ichor reboot ${name}\`, then \`ichor apply\`.`,
       );
     case 'not-written':

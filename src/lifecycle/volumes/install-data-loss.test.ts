@@ -51,7 +51,7 @@ test('a disk that Talos has not looked at yet is unread, not empty', () => {
   expect(lossesOf([disk('sda', { isUnread: true })], { device: '/dev/sda' })).toEqual({
     losses: [],
     names: ['w-1'],
-    unread: ['what is on /dev/sda'],
+    unread: ['the contents of /dev/sda'],
   });
 });
 

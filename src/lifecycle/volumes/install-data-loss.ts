@@ -28,7 +28,7 @@ export function installLosses(node: NodeSpec, observed: NodeObservation, config:
   return {
     losses: overwritten.flatMap(lossesOf),
     names: [...new Set(names)],
-    unread: overwritten.filter(({ isUnread }) => isUnread === true).map(({ devPath }) => `what is on ${devPath}`),
+    unread: overwritten.filter(({ isUnread }) => isUnread === true).map(({ devPath }) => `the contents of ${devPath}`),
   };
 }
 

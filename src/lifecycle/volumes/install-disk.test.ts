@@ -45,7 +45,7 @@ describe('installDiskText', () => {
 
   test('does not call a disk empty that Talos has not looked at yet', () => {
     expect(installDiskText(config, [disk('sda', { serial: 'S6Z1', isUnread: true })])).toContain(
-      'Talos has not read yet what is on it',
+      'Talos has not read its contents yet',
     );
   });
 

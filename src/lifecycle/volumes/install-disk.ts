@@ -41,7 +41,7 @@ export function installDiskText(config: string, disks: readonly ObservedDisk[]):
   if (chosen.kind !== 'found') return undefined;
   const { contents, isUnread } = chosen.disk;
   const known = contents.length === 0 ? 'nothing is on it' : `holds ${contents.join(', ')}`;
-  return `${describeDisk(chosen.disk)}; ${isUnread === true ? 'Talos has not read yet what is on it' : known}`;
+  return `${describeDisk(chosen.disk)}; ${isUnread === true ? 'Talos has not read its contents yet' : known}`;
 }
 
 function resolveSelector(selector: DiskSelector | string, disks: readonly ObservedDisk[]): InstallDisk {

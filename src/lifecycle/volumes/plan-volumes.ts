@@ -99,7 +99,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ...homeless.map(({ need, why }) =>
       findingAboutNode(node, {
         ...byRule('volume-without-room'),
-        message: `${node.name}: ${need.volume.id} cannot be made: ${why}`,
+        message: `${node.name}: ${need.volume.id} cannot be created: ${why}`,
         hint: 'Make the volume smaller, or use another disk.',
       }),
     ),
@@ -183,7 +183,7 @@ function volumeWaitReason({ volume, present }: VolumeNeed, { node }: NodeObserva
 
 /** For a volume in the file, `undeclared` means only that the node's config lacks it so far. */
 function phaseText({ phase }: ObservedVolume): string {
-  return phase === 'undeclared' ? 'not in the config that it runs yet' : phase;
+  return phase === 'undeclared' ? 'not yet in its running config' : phase;
 }
 
 function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDisk }: VolumeNeed): readonly Finding[] {

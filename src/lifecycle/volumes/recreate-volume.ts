@@ -86,10 +86,10 @@ function whyByHand(
   { volume }: VolumeNeed,
   { talos, wipes }: { readonly talos: string; readonly wipes: Remake['wipes'] },
 ): string | undefined {
-  if (volume.type === 'disk') return 'it takes a whole disk, which is wiped by hand';
+  if (volume.type === 'disk') return 'it uses a whole disk, which must be wiped by hand';
   if (volume.kind !== 'system') return undefined;
   if (!resetDropsPartitions(talos) && wipes !== undefined)
-    return `a reset by Talos ${talos} keeps the partition, and nothing would show that it is new`;
+    return `a reset by Talos ${talos} keeps the partition, so Ichor could not verify the wipe`;
   if (!resetDropsPartitions(talos))
     return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
   if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, so no other node has a copy of etcd';

@@ -50,7 +50,7 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
     {
       ...byRule('install-disk-is-another'),
       message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
-      hint: 'Correct `install.disk`: with such a selector a new install would write over the wrong disk.',
+      hint: 'Correct `install.disk`: with such a selector a new install would overwrite the wrong disk.',
     },
   ];
 }
@@ -80,7 +80,7 @@ function installedAlready(
     {
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
-      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is installed on ${system.devPath} already${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: it does not install again, it boots what is there with the new config`,
+      message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is already installed on ${system.devPath}${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: the machine is not reinstalled, and boots the existing install with the new config`,
       hint: `To reinstall the machine instead, choose the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
     },
   ];
@@ -146,7 +146,7 @@ function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: Mach
             ? 'error'
             : 'warning',
           rule: 'volume-disk-ambiguous',
-          message: `${what}: ${describeResolvedDisk(resolved)}; Talos takes the first that has room`,
+          message: `${what}: ${describeResolvedDisk(resolved)}; Talos uses the first that has room`,
           hint: 'Use the selector that `ichor discover` shows for the disk.',
         },
       ];

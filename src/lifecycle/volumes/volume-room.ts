@@ -25,7 +25,7 @@ export function whyNoRoom(
   const needed = volume.minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES;
   if (needed <= room) return undefined;
   const without = isInPlace ? ` without ${volume.id}` : '';
-  return `it needs at least ${decimalAndBinarySize(needed)}, and ${target} has ${decimalAndBinarySize(room > 0n ? room : 0n)} free in one piece${without}`;
+  return `it needs at least ${decimalAndBinarySize(needed)}, and ${target} has ${decimalAndBinarySize(room > 0n ? room : 0n)} of contiguous free space${without}`;
 }
 
 /** The additional bytes that another step's volume will occupy on the disk. */

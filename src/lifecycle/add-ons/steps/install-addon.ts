@@ -100,7 +100,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const waits = kubernetes.value.nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
   // Replan, because the update checks run only if the planner has observed the add-on.
   if (step.args.isUnseen === true && installed?.digest !== undefined && needsUpdate(step.args, state))
-    return { kind: 'replan', why: `the cluster has ${installed.title} already` };
+    return { kind: 'replan', why: `the cluster already has ${installed.title}` };
   if (!isApplied(step.args, state)) return due(dueText(step.args, state));
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
@@ -152,18 +152,18 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const call = addonCall(context, session);
   const state = addonState(args.addon, observation);
   const given = state.installed?.handedOver.length && !args.adopts ? await addons.handOver(recipe, call) : 0;
-  if (given > 0) report(`${given} objects belong to others now, and are left to them`);
+  if (given > 0) report(`${given} objects now have another owner, so Ichor no longer manages them`);
   if (!args.adopts && !needsWrite(args, state)) return { kind: 'accepted' };
   const missing =
     recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
   if (missing !== undefined)
-    throw new IchorError('refused', `${recipe.title} would find no link to work on: in its values ${missing}`, {
-      hint: 'Name a link that every node has, or a pattern. The add-on was not applied.',
+    throw new IchorError('refused', `${recipe.title} would find no link to use: in its values, ${missing}`, {
+      hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
     });
   const obstacle = await findUnmetPrerequisite(recipe.name, context);
   if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
-    report('it runs already, installed by somebody else, and is left as it is');
+    report('somebody else has already installed it, so it is left unchanged');
     const inventory = { title: recipe.title, digest: args.digest, objects: [] };
     await writeInventory(session.objects, recipe.name, inventory, { signal });
     return { kind: 'accepted' };

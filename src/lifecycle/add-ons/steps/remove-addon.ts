@@ -67,15 +67,15 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
     // Ignore an add-on whose objects all have another owner now.
     if (wanted.has(name) || size === handedOver.length) return [];
     if (name === 'cni') return [keptNetwork(addon)];
-    const loss = `${title}, which the file does not name any more, is removed from the cluster`;
+    const loss = `${title}, which is no longer in the file, is removed from the cluster`;
     if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
       return [leftover(addon, undecidedFeatures(draft.input).includes(name))];
     removeAddon.add(draft, {
       item: name,
       args: { addon: name, title },
-      because: `the file does not name ${title} any more, and \`--confirm remove:addon/${name}\` was given`,
+      because: `${title} is no longer in the file, and \`--confirm remove:addon/${name}\` was given`,
       impact: 'live',
-      preconditions: ['its objects are still Ichor’s'],
+      preconditions: ['Ichor still owns its objects'],
       waitingFor: `${title} to be gone`,
       estimateMs: ESTIMATES_MS.removeAddon,
     });
@@ -102,7 +102,7 @@ function keptNetwork({ title }: AddonObservation): Finding {
   return {
     severity: 'notice',
     rule: 'leftover-addon',
-    message: `the cluster has the network of ${title}, which Ichor installed and the file does not name any more; it is kept, because pods would have no network without it`,
+    message: `the cluster runs the CNI ${title}, which Ichor installed but the file no longer lists; it is kept, because pods would have no network without it`,
     hint: 'Set this CNI in `network.cni` again, or let your GitOps repository take it over.',
   };
 }
@@ -110,11 +110,11 @@ function keptNetwork({ title }: AddonObservation): Finding {
 function leftover({ name, title, size, handedOver }: AddonObservation, holdsNodes: boolean): Finding {
   const lookup = findFeature(name);
   const order = lookup.kind === 'exact' ? ` ${lookup.definition.removal.join(' ')}` : '';
-  const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more belong to others and stay`;
+  const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more have other owners and are kept`;
   return {
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',
-    message: `the cluster has ${title}, which Ichor installed and the file does not name any more (${size - handedOver.length} objects${others})${holdsNodes ? '; until that is decided, no node is upgraded and no config changed: the add-on may depend on the current images and configs' : ''}`,
-    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, name it in the file again${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
+    message: `the cluster has ${title}, which Ichor installed but the file no longer lists (${size - handedOver.length} objects${others})${holdsNodes ? '; until you remove or keep it, no node is upgraded and no config changed, because the add-on may depend on the current images and configs' : ''}`,
+    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, add it back to the file${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
   };
 }

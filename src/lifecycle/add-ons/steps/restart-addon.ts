@@ -1,4 +1,4 @@
-/** Restarts the workloads of an add-on whose pods do not run its present config, and waits until they are ready again. */
+/** Restarts the workloads of an add-on whose pods do not run its current config, and waits until they are ready again. */
 import { recipesOf } from '../../../addons/recipes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
@@ -36,7 +36,7 @@ function judge({ args }: RestartStep, observation: Observation): Judgement {
   if (first !== undefined) return pending(first, [podsHint(first), args.wayBack].filter(Boolean).join(' '));
   if (installed.edits !== undefined) return done(`no pod of ${args.title} is restarted while it has edits`);
   const except = installed.staleUntilDeleted?.join(', ');
-  return done(`the pods of ${args.title} run its present config${except ? `, except those of ${except}` : ''}`);
+  return done(`the pods of ${args.title} run its current config${except ? `, except those of ${except}` : ''}`);
 }
 
 async function run({ args }: RestartStep, context: StepContext): Promise<ActionOutcome> {

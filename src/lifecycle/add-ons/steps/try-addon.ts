@@ -44,7 +44,7 @@ function admit(step: TryStep, observation: Observation): Admission {
 }
 
 function readyText(step: TryStep): string {
-  return `${step.args.nodes.join(' or ') || 'a node'} to be Ready, to try ${step.args.title} there`;
+  return `${step.args.nodes.join(' or ') || 'a node'} to be Ready, to test ${step.args.title} there`;
 }
 
 /** The Ready nodes to test on. Other nodes are tested once they are Ready again. */
@@ -69,8 +69,8 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   const outcome = await runProof(session.objects, proof.of(nodes), signal);
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kind === 'failed')
-    throw new IchorError('failed', `${step.args.title} runs, but does not do its work: ${outcome.why}`, {
-      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` says more. The next run repeats the test.`,
+    throw new IchorError('failed', `${step.args.title} is running, but failed its test: ${outcome.why}`, {
+      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` shows details. The next run repeats the test.`,
     });
   const inventory = await readInventory(session.objects, step.args.addon, { signal });
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
@@ -118,7 +118,7 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
     args,
     because:
       installs.length > 0
-        ? `${title} is only done when ${proof.what}`
+        ? `${title} must pass a test that ${proof.what}`
         : `no test on ${untried.join(', ')} has shown yet that ${proof.what}`,
     impact: 'none',
     waitsFor: [...installs.map(({ id }) => id), ...(needsNoNetwork === true ? networkSteps(draft) : [])],

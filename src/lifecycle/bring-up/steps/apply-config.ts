@@ -62,8 +62,8 @@ export const applyConfig = defineStep<ApplyStep>({
     const { kubernetes = '', without = [] } = step.args;
     return [
       `send ${step.node} its machine config`,
-      ...(kubernetes === '' ? [] : [`with Kubernetes ${kubernetes} as the cluster runs it`]),
-      ...(without.length === 0 ? [] : [`like the other nodes without ${without.join(', ')}`]),
+      ...(kubernetes === '' ? [] : [`with Kubernetes ${kubernetes} to match the cluster`]),
+      ...(without.length === 0 ? [] : [`without ${without.join(', ')} to match the other nodes`]),
     ].join(', ');
   },
   judge,
@@ -86,12 +86,11 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
     case 'maintenance': {
       const hasRebooted = before !== undefined && isAnotherBoot(nodeIn(before, name), node);
       if (!hasRebooted || accepted === 0) return due(`${name} to leave maintenance`);
-      if (accepted < MAX_SEND_ATTEMPTS)
-        return due(`${name} to take its config once more: it fell back into maintenance`);
+      if (accepted < MAX_SEND_ATTEMPTS) return due(`${name} to accept its config again: it fell back into maintenance`);
       return {
         kind: 'failed',
         code: 'failed',
-        message: `${name} took its config ${accepted} times, and fell back into maintenance each time: it cannot be installed`,
+        message: `${name} accepted its config ${accepted} times, and fell back into maintenance each time: it cannot be installed`,
         hint: 'Usually the installer image cannot be pulled, or the disk cannot be written. Check the console of the machine.',
       };
     }
@@ -232,7 +231,7 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
       cause: reason,
       hint: reason.message.includes('not registered')
         ? 'Nothing was changed. The machine has booted a Talos that is too old for its config: boot it from a newer image (`ichor image urls`).'
-        : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may know more.',
+        : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may show the cause.',
     });
   }
 }

@@ -82,7 +82,7 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
   const elsewhere = observation.nodes.find(
     (other) => other.node !== step.node && valueOf(other.facts.etcd)?.kind === 'member',
   );
-  if (elsewhere) return done(`etcd runs already, on ${elsewhere.node}; ${step.node} joins it`);
+  if (elsewhere) return done(`etcd is already running on ${elsewhere.node}; ${step.node} joins it`);
   if (etcd?.kind === 'silent')
     return pending(
       `etcd on ${step.node} to answer (${etcd.why})`,
@@ -119,7 +119,7 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
     return {
       kind: 'wait',
       waitingFor: `proof that no etcd exists on ${[...unknown.values()].join(', ')}`,
-      hint: `A control plane that does not answer may hold the etcd of this very cluster. Bring it back, or if it is gone for good, say so with ${confirmText([...unknown.keys()])}.`,
+      hint: `A control plane that does not answer may hold this cluster's etcd data. Bring it back, or if it is gone for good, add ${confirmText([...unknown.keys()])}.`,
     };
   }
   const first = nodeIn(observation, step.node);

@@ -49,11 +49,11 @@ function judgeAbsent(step: NodeStep, etcd: EtcdOfKind<'none'>, observation: Obse
     return other !== undefined && isAbandonedLearner(other, observation.at);
   });
   if (left !== undefined)
-    return { kind: 'replan', why: `etcd takes one new member at a time, and ${left.node} stays a learner` };
+    return { kind: 'replan', why: `etcd accepts one new member at a time, and ${left.node} stays a learner` };
   const learner = learnerIn(observation);
   if (learner !== undefined)
     return pending(
-      `etcd on ${step.node} to join, after ${learner.hostname || 'the member that joins now'}: etcd takes one new member at a time`,
+      `etcd on ${step.node} to join, after ${learner.hostname || 'the member that is joining'}: etcd accepts one new member at a time`,
     );
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
   return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, quorumHint(observation));

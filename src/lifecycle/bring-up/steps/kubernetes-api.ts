@@ -19,7 +19,7 @@ function judge(_step: ClusterStep, observation: Observation): Judgement {
   if (kubernetes.kind === 'read')
     return done(`${kubernetes.value.server} serves Kubernetes ${kubernetes.value.version}`);
   // A refused connection is normal at the start of a bring-up.
-  const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server listens yet' : kubernetes.why;
+  const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server is listening yet' : kubernetes.why;
   return pending(
     `the Kubernetes API (${why})`,
     'The control plane pods start once etcd has a leader and their images are pulled.',

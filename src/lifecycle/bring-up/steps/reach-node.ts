@@ -34,7 +34,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
       return done(`answers in maintenance at ${reached.address}`);
     case 'secure':
       if (observed !== undefined && needsRepair(observed))
-        return { kind: 'replan', why: 'it is still booting, with a config that the file has changed since' };
+        return { kind: 'replan', why: 'it is still booting, with a config that no longer matches the file' };
       return done(`answers at ${reached.address} with this cluster's certificates`);
     case 'foreign':
     case 'mistaken':

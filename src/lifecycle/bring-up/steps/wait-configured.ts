@@ -46,7 +46,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
     return {
       kind: 'failed',
       code: 'failed',
-      message: `${step.node} fell back into maintenance after it took its config`,
+      message: `${step.node} fell back into maintenance after it accepted its config`,
       hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console says which. Running the same command again sends the config again.',
     };
   }

@@ -272,7 +272,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
       kind: 'failed',
       code: 'failed',
       message: `${overridden.part} is stored on ${name} and not in effect: ${overridden.why}`,
-      hint: 'Take the value out of that document. If the file does not have the document, `ichor apply --prune` removes it.',
+      hint: 'Remove the value from that document. If the file does not have the document, `ichor apply --prune` removes it.',
     };
   const sysctl = notInEffect.value.find(({ part }) => isSysctlOf(step, part));
   if (sysctl !== undefined)
@@ -372,7 +372,7 @@ async function refuseSilentTimeServers(
   if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
   const why = await whyNoTimeServer(node, after);
   if (why === undefined) return;
-  throw new IchorError('failed', `${node.name} reaches none of its new time servers (${why})`, {
+  throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
     hint: 'Neither this node nor any later one was changed. Correct the time servers in the file, and run this again.',
   });
 }

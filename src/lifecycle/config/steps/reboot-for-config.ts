@@ -178,7 +178,7 @@ function checkPeerAddress(step: RebootStep, { node, facts }: NodeObservation): J
   const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
   if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
   const isKnown = etcd.self.peerUrls.some((url) => passesSubnetFilter(hostOfUrl(url) ?? '', subnets));
-  return isKnown ? undefined : pending(`etcd to know ${node} at its address in ${subnets.join(', ')}`);
+  return isKnown ? undefined : pending(`etcd to list ${node} at its address in ${subnets.join(', ')}`);
 }
 
 export function admit(step: NodeStep<RecoveryArguments>, observation: Observation): Admission {

@@ -35,7 +35,7 @@ export const restoreManifests = defineStep<RestoreStep>({
 
 const LEFTOVER_PROXY: Finding = {
   ...byRule('manifest-stays'),
-  message: 'kube-proxy is switched off in the config, which is not in effect until its DaemonSet is deleted',
+  message: 'kube-proxy is disabled in the config, which is not in effect until its DaemonSet is deleted',
   hint: 'Once another component routes Service traffic, run `ichor kubectl -- -n kube-system delete daemonset/kube-proxy`.',
 };
 

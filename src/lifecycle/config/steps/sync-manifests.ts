@@ -17,7 +17,7 @@ import { requestConsent, type Draft } from '../../core/step/draft.ts';
 type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
 
 export function requestManifestSyncConsent(draft: Draft): boolean {
-  const loss = 'objects that Talos has put into the cluster are overwritten from its manifests';
+  const loss = 'objects that Talos created are overwritten from its manifests';
   return requestConsent(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
 }
 
@@ -30,7 +30,7 @@ export const syncManifests = defineStep<SyncStep>({
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, syncsManifests: true, isOfStage: true }),
   outcome: (step) => ({ change: 'upgrade', does: [updateText(step)] }),
-  describe: (step) => `${updateText(step)} to ${step.args.version || 'what the config says'}`,
+  describe: (step) => `${updateText(step)} to ${step.args.version || 'match the config'}`,
   judge,
   action: { run },
 });
@@ -82,7 +82,7 @@ async function run(_step: SyncStep, context: StepContext): Promise<ActionOutcome
     if (manifests.length === 0) continue;
     const changed = await syncObjects(server, manifests, { signal });
     await noteManifestsSynced(server, { signal });
-    report(changed.length === 0 ? 'all objects are as their manifests say' : `updated ${changed.join(', ')}`);
+    report(changed.length === 0 ? 'all objects match their manifests' : `updated ${changed.join(', ')}`);
     return { kind: 'accepted' };
   }
   return { kind: 'retry', why: 'a control plane to report its manifests' };

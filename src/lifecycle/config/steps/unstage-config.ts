@@ -89,7 +89,7 @@ function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Fi
   return {
     ...byRule('stored-config'),
     message: `${node} has a config stored for its next boot that the file does not ask for: ${unwanted.map(changeText).join(', ')}`,
-    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` brings it into effect; \`talosctl edit machineconfig\`, saved without a change, drops it.`,
+    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` applies it; \`talosctl edit machineconfig\`, saved without a change, drops it.`,
     node,
   };
 }

@@ -8,6 +8,6 @@ function lacks(key: string) {
 
 testJudge(writeNode, { keys: ['taint gpu'], changes: ['taint gpu:NoSchedule'] }, [
   ['its Node was not read', seen(secure('cp-1')), 'pending', 'to be read'],
-  ['the taint is missing', lacks('gpu'), 'pending', 'Kubernetes to take taint gpu'],
+  ['the taint is missing', lacks('gpu'), 'pending', 'Kubernetes to accept taint gpu'],
   ['only one that was not planned is missing', lacks('edge'), 'done', 'taint gpu:NoSchedule'],
 ]);

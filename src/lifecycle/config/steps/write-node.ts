@@ -81,7 +81,7 @@ function judge(step: WriteStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node === undefined || node.facts.nodeDrift.kind === 'unread') return pending(`the Node ${step.node} to be read`);
   const left = pendingDrifts(step, node);
-  if (left.length > 0) return due(`Kubernetes to take ${left.map(keyText).join(', ')}`);
+  if (left.length > 0) return due(`Kubernetes to accept ${left.map(keyText).join(', ')}`);
   return done(`the Node is changed: ${step.args.changes.join(', ')}`);
 }
 
@@ -101,7 +101,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
     return { kind: 'retry', why: 'the Kubernetes API' };
   const place = { apiVersion: 'v1', plural: 'nodes', name };
   const present = await objects.get(place, { signal });
-  if (present === undefined) return { kind: 'retry', why: `Kubernetes to know the Node ${name}` };
+  if (present === undefined) return { kind: 'retry', why: `the Node ${name} to be registered` };
   const spec = specOf(context, seen.node);
   const drifts = pendingDrifts(step, seen);
   const keysOf = (what: NodeDrift['what']): readonly string[] =>

@@ -84,7 +84,7 @@ export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
 
 /** The one consent that gives up the quorum of etcd. */
 export function destroyConsent(cluster: string): Consent {
-  const loss = `the cluster ${cluster} ends: etcd loses its quorum and its data, and all pods stop without a drain`;
+  const loss = `the cluster ${cluster} is destroyed: etcd loses its quorum and its data, and all pods stop without a drain`;
   return { action: 'destroy', subject: cluster, loss, need: 'required' };
 }
 

@@ -84,7 +84,7 @@ export class GivenConsents {
       .filter(([, meanings]) => !meanings.some((word) => needed.has(word) || namesSomething(word, subjects)))
       .map(([typed]) => ({
         ...byRule('confirm-unknown'),
-        message: `\`--confirm ${typed}\` names nothing in this cluster, and allows nothing`,
+        message: `\`--confirm ${typed}\` has no effect: it matches nothing in this cluster`,
         hint: hasAction(typed)
           ? 'Check the name after the colon.'
           : `Write it as ACTION:SUBJECT. The actions are ${CONSENT_ACTIONS.join(', ')}.`,

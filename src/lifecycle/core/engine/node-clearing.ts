@@ -77,14 +77,14 @@ export class NodeClearing {
         await uncordonNode(session.objects, registered.name, { signal });
         tools.expireNodes?.();
       }
-      if (why !== undefined) return `the cluster to be able to do without ${node}: ${why} ${WITHOUT_GATES}`;
+      if (why !== undefined) return `the cluster to tolerate losing ${node}: ${why} ${WITHOUT_GATES}`;
       if (this.#before === undefined) this.#wasCordoned = isCordonedByOwner(registered);
       this.#before ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
-      return `the Kubernetes API, to see whether the cluster can do without ${node} (${messageOf(reason)})`;
+      return `the Kubernetes API, to see whether the cluster can tolerate losing ${node} (${messageOf(reason)})`;
     }
   }
 

@@ -105,7 +105,7 @@ export class RunLease {
     if (attempt.kind === 'taken') return this.#awaitHolder(attempt);
     // A repair proceeds without the Lease, since writing the Lease may depend on the repair.
     if (attempt.kind === 'held' || !isCritical || isRepair(step)) return undefined;
-    return `the Kubernetes API, to check that no other run takes nodes down (${attempt.why})`;
+    return `the Kubernetes API, to check that no other run is taking nodes down (${attempt.why})`;
   }
 
   /** Called right before a step acts. */
@@ -134,7 +134,7 @@ export class RunLease {
     const holder = visibleText(attempt.holder);
     if (attempt.isAlive)
       throw new BusyError(`${cluster} is being changed by ${holder}`, {
-        hint: 'Wait for that run, or stop it on its computer. Then run this again. `kubectl -n kube-system get lease ichor` shows who changes the cluster.',
+        hint: 'Wait for that run, or stop it on its computer. Then run this again. `kubectl -n kube-system get lease ichor` shows who is changing the cluster.',
       });
     this.#waitingSince ??= monotonic(clock);
     const seconds = HOLDER_DEADLINE_MS / 1000;

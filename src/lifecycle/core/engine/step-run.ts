@@ -348,7 +348,7 @@ export class StepRun {
       if (signal.aborted || !isLostReply(reason)) throw reason;
       engine.onCalled?.(step);
       this.#settledAt = monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
-      this.#report.progress(`the answer was lost (${messageOf(reason)}); checking what happened`);
+      this.#report.progress(`the response was lost (${messageOf(reason)}); checking what happened`);
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
     }
     if (outcome.kind === 'retry') return outcome.why;

@@ -62,7 +62,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
   return isBeingDrained(registered, observation.at)
     ? {
         why: `${name} is cordoned, so somebody may be about to take it down`,
-        hint: `If nobody is working on the node, run \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour does not matter.`,
+        hint: `If nobody is working on the node, run \`kubectl uncordon ${shellWord(name)}\`. A cordon that is older than half an hour is ignored.`,
       }
     : undefined;
 }
@@ -97,7 +97,7 @@ function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): 
 
 /** The hint shown while a run waits for an unavailable node. */
 export function awayHint(name: string): string {
-  return `Bring ${name} back. If it is gone for good, take it out of the cluster: \`ichor remove ${shellWord(name)}\`.`;
+  return `Bring ${name} back. If it is gone for good, remove it from the cluster: \`ichor remove ${shellWord(name)}\`.`;
 }
 
 export function isAbsentWorker(name: string, observation: Observation): boolean {

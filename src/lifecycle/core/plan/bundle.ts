@@ -21,11 +21,11 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
     'If the secrets were rotated, pull the current bundle.',
     bundle.copy !== undefined && `The last rotation on this computer kept a copy: ${bundle.copy}.`,
     'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
-    isLockedOut && 'For machines that never were in this cluster, see `ichor explain foreign-node`.',
+    isLockedOut && 'For machines that were never in this cluster, see `ichor explain foreign-node`.',
   ];
   return {
     ...byRule('bundle-outdated'),
-    message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${subject(nodes, 'use')} another ${titles}`,
+    message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${subject(nodes, 'use')} a different ${titles}`,
     hint: hints.filter(Boolean).join(' '),
   };
 }
@@ -62,7 +62,7 @@ export function strayCas({
     const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
     const finding: HintedFinding = {
       ...byRule('stray-ca'),
-      message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that neither the bundle nor the file names`,
+      message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
       hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
     };
     return { secret, finding };

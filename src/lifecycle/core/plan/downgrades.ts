@@ -37,5 +37,5 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
 }
 
 function outdatedFileHint({ product, from }: VersionDowngrade): string {
-  return `If the file is an old copy, fetch the newer one, or write \`${product.toLowerCase()}: ${from}\`.`;
+  return `If the file is an old copy, fetch the newer one, or set \`${product.toLowerCase()}: ${from}\`.`;
 }

@@ -88,6 +88,6 @@ function untilText(
 ): string {
   const [window] = windowsOf(cluster, step.node ?? '');
   return opensAt === undefined
-    ? `none is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`
+    ? `no window is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`
     : momentText(opensAt, window?.timezone ?? 'UTC');
 }

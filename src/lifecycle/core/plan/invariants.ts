@@ -119,7 +119,7 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   return unorderedControlPlanes(steps, disruptive).map(([left, right]) => ({
     invariant: 'control-planes-together',
     step: right.id,
-    message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time: control planes go one after another`,
+    message: `${left.node ?? '?'} and ${right.node ?? '?'} would be down at the same time: only one control plane may be down at a time`,
   }));
 }
 
@@ -131,13 +131,13 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
     .flatMap((step, index) => {
       const isEmpty = traitsOf(step).startsEtcd === 'empty';
       const evidence = isEmpty ? etcdOf(observation).exists : etcdOf(afterEmptying(steps, observation)).lives;
-      const elsewhere = `etcd is bootstrapped on ${first?.name ?? 'no node'} and nowhere else, never on ${step.node ?? 'no node'}`;
+      const elsewhere = `etcd may be bootstrapped only on ${first?.name ?? 'no node'}, not on ${step.node ?? 'no node'}`;
       return [
         index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
         isEmpty && step.node !== first?.name && { invariant: 'bootstrap-elsewhere', message: elsewhere },
         evidence !== undefined && {
           invariant: 'bootstrap-over-etcd',
-          message: `${evidence}: a bootstrap would make a second cluster`,
+          message: `${evidence}: a bootstrap would create a second cluster`,
         },
       ].flatMap((violation) => (violation === false ? [] : { ...violation, step: step.id }));
     });
@@ -256,7 +256,7 @@ export function quorumLossWithout(
       known === 2
         ? 'A two-member etcd loses quorum if either member is down, so Talos refuses: add a third control plane. If the cluster file already lists one, `ichor apply` lets it join.'
         : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
-          ? 'Some members are not in the file. Bring them back and add them to the file, or take them out with `ichor remove`.'
+          ? 'Some members are not in the file. Bring them back and add them to the file, or remove them with `ichor remove`.'
           : 'Bring the other control planes back first.',
   };
 }
@@ -282,7 +282,7 @@ function workerLimitViolations(
   const full = (why: string): Violation => ({
     invariant: 'max-unavailable',
     step: step.id,
-    message: `${why}; the limit for a worker is ${limit}`,
+    message: `${why}; the limit for workers is ${limit}`,
   });
   const coming = joining.filter((other) => {
     const node = registeredNode(other, observation);
@@ -294,7 +294,7 @@ function workerLimitViolations(
   const missing = servesNothing ? [] : absentWorkers(cluster, observation, name);
   const away = [...new Set([...inDisruption, ...missing])];
   if (away.length >= limit) {
-    const state = missing.length === 0 ? 'in disruption' : 'away or not Ready';
+    const state = missing.length === 0 ? 'being disrupted' : 'down or not Ready';
     const gone = missing.find((other) => !inDisruption.includes(other));
     const hint =
       gone === undefined
@@ -303,7 +303,7 @@ function workerLimitViolations(
     return [{ ...full(`${away.join(', ')} ${plural(away.length, 'is', 'are')} ${state}`), ...hint }];
   }
   if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
-  const why = `${coming.join(', ')} still ${plural(coming.length, 'joins', 'join')} the cluster`;
+  const why = `${coming.join(', ')} ${plural(coming.length, 'is', 'are')} still joining the cluster`;
   return [{ ...full(why), endsInThisRun: true }];
 }
 
@@ -323,12 +323,12 @@ function planeLimitViolations(
   const [first] = absent;
   if (first === undefined && inDisruption.length === 0) return [];
   const why =
-    first === undefined ? `${inDisruption.join(', ')} is in disruption` : absent.map((node) => node.why).join('; ');
+    first === undefined ? `${inDisruption.join(', ')} is being disrupted` : absent.map((node) => node.why).join('; ');
   return [
     {
       invariant: 'max-unavailable',
       step: step.id,
-      message: `${why}; control planes go one after another`,
+      message: `${why}; only one control plane may be down at a time`,
       ...(first?.hint === undefined ? {} : { hint: first.hint }),
     },
   ];

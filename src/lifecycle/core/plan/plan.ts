@@ -139,7 +139,7 @@ export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
     present.delete(step.id);
   }
   const [added] = present.keys();
-  return added === undefined ? undefined : `${added} is needed now as well`;
+  return added === undefined ? undefined : `${added} is now also needed`;
 }
 
 /** The error findings, which exclude their nodes from the plan. */

@@ -59,7 +59,7 @@ test.each([
   ['apply-config', {}, 'it never runs unattended'],
   ['apply-config', { impact: 'reinstall' }, 'it installs Talos'],
   ['upgrade', { impact: 'upgrade', args: { talos: 'v1.13.7' } }, 'it is a downgrade'],
-  ['upgrade', { impact: 'upgrade', args: { isAfterBoot: true } }, 'it belongs to an install'],
+  ['upgrade', { impact: 'upgrade', args: { isAfterBoot: true } }, 'it is part of an install'],
   ['upgrade-kubernetes', { args: { version: 'v1.34.0' } }, 'it is a downgrade'],
 ] as const)('%s with %j is left to a person, since %s', (kind, more, why) => {
   expect(whyNotUnattended(step(kind, more), input())).toBe(why);

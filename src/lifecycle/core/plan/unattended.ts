@@ -41,11 +41,11 @@ const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['destroys', LOSES_DATA],
   ['wipes', LOSES_DATA],
   ['emptiesEtcd', LOSES_DATA],
-  ['givesUpQuorum', 'it ends the cluster'],
+  ['givesUpQuorum', 'it destroys the cluster'],
   ['sharesOutage', 'it stops the control plane'],
-  ['leavesCluster', 'it takes a node out of the cluster'],
-  ['leavesEtcd', 'it takes a member out of etcd'],
-  ['followsBoot', 'it belongs to an install'],
+  ['leavesCluster', 'it removes a node from the cluster'],
+  ['leavesEtcd', 'it removes a member from etcd'],
+  ['followsBoot', 'it is part of an install'],
   ['isOnlyShown', 'Ichor only shows it'],
 ];
 

@@ -56,7 +56,7 @@ async function run({ node }: NodeStep, context: StepContext): Promise<ActionOutc
     : await gates?.({ node, when: 'after', skips: skippedGates(confirmed) }, signal);
   if (why !== undefined) return { kind: 'retry', why: `the gates to pass: ${why} ${WITHOUT_GATES}` };
   if (confirmed.has(SKIP_GATES))
-    context.report(`the gates that are due for ${node} are skipped, as \`--confirm skip:gates\` says`);
+    context.report(`the pending gates for ${node} are skipped because of \`--confirm skip:gates\``);
   await noteGates(objects, registered.name, 'passed', { signal });
   context.expireNodes?.();
   return { kind: 'accepted' };

@@ -103,7 +103,7 @@ function withStatedRisk(step: Step, loss: EtcdLoss, backup: SaveEtcdArguments | 
   if (destroys === undefined || seen === undefined || !mayHaveEtcd(seen) || isResetting(seen)) return step;
   const risk = backup?.holders?.includes(seen.node)
     ? 'its etcd database, with no backup if it cannot be read'
-    : 'any etcd data on it, of which no backup can be taken';
+    : 'any etcd data on it, which cannot be backed up';
   return { ...step, args: { ...step.args, destroys: [...destroys.destroys, risk] } };
 }
 

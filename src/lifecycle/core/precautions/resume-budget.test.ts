@@ -7,7 +7,7 @@ function out(namespace: string) {
 
 testJudge(resumeBudget, { namespace: 'shop', name: 'db' }, [
   ['no API server answers', seen(), 'pending', 'the Kubernetes API'],
-  ['it is still out', out('shop'), 'pending', 'shop/db to be put back'],
+  ['it is still out', out('shop'), 'pending', 'shop/db to be restored'],
   ['one of another namespace is out', out('blog'), 'done', 'is restored'],
   ['none is out', withApi(seen()), 'done', 'is restored'],
 ]);

@@ -19,7 +19,7 @@ export const resumeBudget = defineStep<BudgetStep>({
   judge(step, { kubernetes, suspendedBudgets = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
     return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
-      ? due(`the budget ${nameOf(step)} to be put back`)
+      ? due(`the budget ${nameOf(step)} to be restored`)
       : done('the budget is restored');
   },
   action: { run },
@@ -35,9 +35,9 @@ export function planBudgets(draft: Draft): void {
       item: `${namespace}/${name}`,
       args: { namespace, name },
       // `by` is untrusted text from the cluster.
-      because: `${visibleText(by)} has suspended it and did not restore it`,
+      because: `${visibleText(by)} suspended it and did not restore it`,
       impact: 'live',
-      waitingFor: `the budget ${namespace}/${name} to be put back`,
+      waitingFor: `the budget ${namespace}/${name} to be restored`,
       estimateMs: 1_000,
     });
 }

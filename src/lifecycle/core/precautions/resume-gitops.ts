@@ -33,7 +33,7 @@ export function planGitOps(draft: Draft): void {
   resumeGitOps.add(draft, {
     args: { objects: pausedGitOps.map(({ object }) => object) },
     // `by` is untrusted text from the cluster.
-    because: `${visibleText(first.by)} has paused it and did not resume it`,
+    because: `${visibleText(first.by)} paused it and did not resume it`,
     impact: 'live',
     waitsFor: draft.steps.filter(({ kind }) => kind === 'resume-budget').map(({ id }) => id),
     waitingFor: 'GitOps to sync again',

@@ -97,7 +97,7 @@ async function stateOf(saving: DatabaseSaving, name: string): Promise<'current' 
 async function requireIntact(chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin): Promise<WholeSnapshot> {
   const verdict = await verifySnapshot(chunks, origin);
   if (verdict.kind === 'whole') return verdict;
-  throw new IchorError('failed', `what it sent ${verdict.why}`);
+  throw new IchorError('failed', `the data that it sent ${verdict.why}`);
 }
 
 /** Tries the origins in turn: a snapshot from etcd, a copy of its file. */

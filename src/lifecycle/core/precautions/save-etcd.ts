@@ -33,13 +33,13 @@ const OCCASIONS: Readonly<Record<BackupOccasion, SnapshotOccasion>> = {
 
 export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
   kind: 'save-etcd',
-  describe: () => 'save the database of etcd',
+  describe: () => 'save the etcd database',
   outcome: ({ args }) =>
     args.isLast
       ? { does: ['take an etcd backup'] }
       : {
           does: [],
-          before: args.occasion === 'recovery' ? 'a backup of the present data' : 'an etcd backup',
+          before: args.occasion === 'recovery' ? 'a backup of the current data' : 'an etcd backup',
         },
   admit: ({ args }, { nodes }) =>
     args.holders !== undefined || nodes.some(isVoter) ? GO : wait('a healthy member of etcd'),
@@ -55,7 +55,7 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
             : 'Fix the cause, and run this again.',
         )
       : saveBeforeErasure(saving, args, context));
-    if (path === undefined) return 'no backup could be taken; your consent accepts that';
+    if (path === undefined) return 'no backup could be taken; continuing with your consent';
     context.noteSaved?.({ what: 'etcd backup', path });
     return `the etcd backup is verified and saved as ${path}`;
   },
@@ -85,7 +85,7 @@ async function saveBeforeErasure(
     const message = `the etcd database of ${node} could not be saved (${why})`;
     if (args.into !== undefined && saving.nodes.length === 1)
       throw new IchorError('failed', message, {
-        hint: 'Nothing was changed. Run this again, or name a snapshot that was saved before with `--snapshot`.',
+        hint: 'Nothing was changed. Run this again, or specify an existing snapshot with `--snapshot`.',
       });
     if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`);
     throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {

@@ -34,7 +34,7 @@ export function planUncordons(draft: Draft, except: readonly string[] = []): voi
     uncordon.add(draft, {
       node: name,
       // `holder` is untrusted text from the cluster.
-      because: `${visibleText(holder)} has cordoned it and did not uncordon it (annotation ${CORDONED_BY})`,
+      because: `${visibleText(holder)} cordoned it and did not uncordon it (annotation ${CORDONED_BY})`,
       impact: 'live',
       facts: factDigests(draft, seen, []),
       waitingFor: `Node ${name} to be uncordoned`,

@@ -126,7 +126,7 @@ function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: Rea
     .map((name) => ({
       severity: 'warning',
       rule: 'drain-budget',
-      message: `the budget ${name} is put back first, and may block a drain again`,
+      message: `the budget ${name} is restored first, and may block a drain again`,
       hint: `\`--confirm suspend:budget/${name}\` suspends the budget during each disruption.`,
     }));
 }
@@ -175,7 +175,7 @@ function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets
   const broken = budgets.filter((budget) => leaving.some((pod) => budgetSelectsPod(budget, pod))).map(podName);
   const named = leaving.slice(0, NAMED).map(podName).join(', ');
   const more = leaving.length > NAMED ? ` and ${leaving.length - NAMED} more` : '';
-  const kept = broken.length === 0 ? '' : `. Budgets are not kept: ${broken.join(', ')}`;
+  const kept = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
   return [
     {
       ...byRule('drain-outage'),

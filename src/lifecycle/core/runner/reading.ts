@@ -97,7 +97,7 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
   const renamed = observation.nodes.find((seen) => hostnameOf(seen) === node)?.node;
   if (renamed !== undefined)
     throw new IchorError('refused', `${node} is the machine that the file calls ${renamed}`, {
-      hint: `Nothing was changed. ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` takes it out of the cluster.`,
+      hint: `Nothing was changed. ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` removes it from the cluster.`,
     });
   const named = machineNamed(node, cluster, observation);
   if (named !== undefined) return [named, ...members].map((machine) => specOfUnlisted(machine, cluster));
@@ -106,7 +106,7 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
     throw new IchorError('not-found', `neither ${cluster.file} nor the cluster has a node ${node}`, { hint });
   throw new IchorError(
     'unreachable',
-    `${cluster.file} has no node ${node}, and the cluster cannot be asked for it: ${kubernetes.why}`,
+    `${cluster.file} has no node ${node}, and the cluster cannot be queried: ${kubernetes.why}`,
     { hint: '`ichor status` shows what is missing.' },
   );
 }
@@ -117,7 +117,7 @@ function preflight({ at }: RunParts, { node, withoutLease, command }: Operation,
     const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];
     if (named !== undefined && reached?.kind === 'secure' && reached.address !== named)
       throw new IchorError('refused', `the node ${node} answers at ${reached.address}, not at ${named}`, {
-        hint: `Nothing was changed. If you mean the machine at ${named}, write its address and MAC into the cluster file. Otherwise omit \`--at\`.`,
+        hint: `Nothing was changed. If you mean the machine at ${named}, set its address and MAC in the cluster file. Otherwise omit \`--at\`.`,
       });
     identify(cluster, observation, admitted).binding(node);
   }

@@ -98,8 +98,8 @@ async function runRounds(session: Session): Promise<Ending> {
       await sleep(parts.clock, IDLE_PAUSE_MS, signal);
     }
   }
-  throw new IchorError('failed', `after ${rounds + idle} rounds there is still something to do`, {
-    hint: 'A node seems to fail again and again; `ichor status` shows its state.',
+  throw new IchorError('failed', `after ${rounds + idle} rounds the plan still has steps left`, {
+    hint: 'A node seems to be failing repeatedly; `ichor status` shows its state.',
   });
 }
 
@@ -208,7 +208,7 @@ function warnIfNoLease({ onNote }: RunRequest, { input: { observation } }: Readi
 }
 
 function noLeaseText(why: string): string {
-  return `This run starts without a Lease, since ${why}: it keeps out only other runs on this computer.`;
+  return `This run starts without a Lease, since ${why}: it locks out only other runs on this computer.`;
 }
 
 /** A run that waited for another one goes on only if its plan still holds. Otherwise it would silently undo the other's work. */

@@ -21,7 +21,7 @@ export function whenIdle({ node }: NodeStep, observation: Observation): Admissio
   if (seen?.reached.kind !== 'secure') return wait(`${node} to answer`);
   return acceptsConfigChanges(seen)
     ? GO
-    : wait(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'what it does'}`);
+    : wait(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'its current operation'}`);
 }
 
 export function isOnlyControlPlane(cluster: Cluster, { role }: NodeSpec): boolean {

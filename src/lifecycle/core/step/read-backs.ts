@@ -14,7 +14,7 @@ export function checkSettingsInEffect(
   if (late === undefined) return undefined;
   return {
     kind: 'pending',
-    waitingFor: `${node} to put into effect its ${describeIneffective(late)}`,
+    waitingFor: `${node} to apply its ${describeIneffective(late)}`,
     hint: `The config is stored, and the setting is not in effect until ${late.until}.`,
     patienceMs: 60_000,
     isFault: true,

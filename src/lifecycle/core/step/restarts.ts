@@ -51,7 +51,7 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
     evidence: [
       evidence,
       ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
-      ...(isBlind ? [`its /readyz could not be asked (${apiServer.why})`] : []),
+      ...(isBlind ? [`its /readyz could not be queried (${apiServer.why})`] : []),
     ].join('; '),
     ...(hasNoProbe && {
       steady: {
@@ -65,5 +65,5 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
 
 function hintOf(node: string, part: string): string {
   const [name, service] = [shellWord(node), shellWord(part)];
-  return `The config is stored, and ${part} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` starts it afresh.`;
+  return `The config is stored, and ${part} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
 }

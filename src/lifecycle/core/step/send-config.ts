@@ -44,9 +44,13 @@ export async function refuseDuringTry(
 ): Promise<void> {
   const held = await readActiveAndStoredConfigs(session, options);
   if (held === undefined || !isInTryMode(held)) return;
-  throw new IchorError('refused', `${name} runs a config in try mode, and ${refused} until that is decided`, {
-    hint: "The node goes back to its old config by itself, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
-  });
+  throw new IchorError(
+    'refused',
+    `${name} runs a config in try mode, and ${refused} until that config is kept or reverted`,
+    {
+      hint: "The node goes back to its old config by itself, usually within 3 minutes. `ichor apply` keeps the file's settings if the node is healthy with them.",
+    },
+  );
 }
 
 /** Applies the config immediately if that needs no reboot, and stages it otherwise. */
@@ -77,7 +81,7 @@ export async function tryConfig({ name, session, options }: OpenNode, config: st
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
     throw new IchorError('failed', `${name} refuses the config change: ${reason.message}`, {
       cause: reason,
-      hint: 'Nothing was changed. `ichor check` may know more.',
+      hint: 'Nothing was changed. `ichor check` may show the cause.',
     });
   }
   await session.applyConfiguration({ config, mode: 'try', tryTimeoutMs: forMs }, options);

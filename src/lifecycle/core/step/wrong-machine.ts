@@ -19,8 +19,8 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
       }
     : {
         rule: 'identity-mismatch',
-        message: `${node}: the machine at ${address} is another one: ${why}`,
-        hint: 'Nothing is sent to this machine. If new hardware replaces the node, switch the old machine off first and wait a minute. Otherwise correct `mac`, `uuid` or `serial`, or name the right address with `--at`.',
+        message: `${node}: the machine at ${address} is a different machine: ${why}`,
+        hint: 'Nothing is sent to this machine. If new hardware replaces the node, switch the old machine off first and wait a minute. Otherwise correct `mac`, `uuid` or `serial`, or specify the right address with `--at`.',
       };
 }
 

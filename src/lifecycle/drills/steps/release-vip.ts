@@ -77,9 +77,13 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
       hint: 'Wait until the try-mode config is kept or reverted, or run `ichor apply`.',
     });
   if (held.persistent !== undefined && canonicalConfig(held.persistent.text) !== canonicalConfig(held.active.text))
-    throw new IchorError('refused', `${owner} has another config for its next boot, which the drill would undo`, {
-      hint: `Run \`ichor reboot ${owner}\` first to apply the staged config.`,
-    });
+    throw new IchorError(
+      'refused',
+      `${owner} has a different config staged for its next boot, which the drill would undo`,
+      {
+        hint: `Run \`ichor reboot ${owner}\` first to apply the staged config.`,
+      },
+    );
   const released = withReleasedVip(held.active.text, address);
   if (released === undefined)
     throw new IchorError(
@@ -123,7 +127,7 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
   );
   const others = found.flat();
   if (others.length === 0)
-    throw new IchorError('refused', `no other control plane than ${owner} could take the VIP over`, {
+    throw new IchorError('refused', `no control plane other than ${owner} could take over the VIP`, {
       hint: 'A drill needs a second control plane whose API server is ready.',
     });
   if (!(await answers(parts, address, signal)))
@@ -191,7 +195,7 @@ async function awaitFailover(
     } else isMissed = true;
     await sleep(clock, PROBE_MS, signal);
   }
-  throw new IchorError('failed', `nobody has taken ${address} over within ${LONGEST_MOVE_MS / 1_000} s`, {
+  throw new IchorError('failed', `no control plane took over ${address} within ${LONGEST_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined
         ? `${owner} has its config back, and asks for the address again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
@@ -211,7 +215,7 @@ async function restoreConfig(
     report(`${name} has its config back`);
   } catch (reason) {
     report(
-      `${name} could not be given its config back (${messageOf(reason)}): Talos does so by itself within ${TRY_MS / 60_000} minutes`,
+      `the config of ${name} could not be restored (${messageOf(reason)}): Talos reverts it automatically within ${TRY_MS / 60_000} minutes`,
     );
   } finally {
     deadline.dispose();

@@ -14,7 +14,7 @@ export const disarmAlarm = defineStep<ClusterStep>({
   reads: ['etcd', 'hasEtcdRoom'],
   deadlineMs: 5 * 60_000,
   traits: () => ({ isRoutine: true }),
-  describe: () => 'clear the alarm NOSPACE of etcd',
+  describe: () => 'clear the etcd NOSPACE alarm',
   judge,
   action: {
     run: (_step, context) =>
@@ -67,6 +67,6 @@ function judge(_step: ClusterStep, observation: Observation, _before?: Observati
     kind: 'failed',
     code: 'failed',
     message: `etcd still has the alarm ${alarms.join(', ')}${full.length === 0 ? '' : `: the database of ${full.join(', ')} is near its quota`}`,
-    hint: 'Write a larger `quota-backend-bytes` under `cluster.etcd.extraArgs`. `ichor status` lists other remedies.',
+    hint: 'Set a larger `quota-backend-bytes` under `cluster.etcd.extraArgs`. `ichor status` lists other remedies.',
   };
 }

@@ -32,7 +32,12 @@ function server(wanted: string, running?: string, more: Partial<KubernetesCompon
 
 testJudge(upgradeKubernetes, { part: 'kube-apiserver', version: 'v1.36.3', image: `${SERVER}:v1.36.3` }, [
   ['the new version runs', seen(secure('cp-1', server('v1.36.3', 'v1.36.3'))), 'done', 'v1.36.3 runs'],
-  ['its config names the old one', seen(secure('cp-1', server('v1.35.4', 'v1.35.4'))), 'pending', 'to name registry'],
+  [
+    'its config names the old one',
+    seen(secure('cp-1', server('v1.35.4', 'v1.35.4'))),
+    'pending',
+    'to specify registry',
+  ],
   ['the old pod still runs', seen(secure('cp-1', server('v1.36.3', 'v1.35.4'))), 'pending', 'to start'],
   ['there is no pod', seen(secure('cp-1', server('v1.36.3'))), 'pending', 'to start'],
   [

@@ -80,9 +80,9 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
   if (kubernetesParts.kind === 'unread')
     return pending(`${name} to report its Kubernetes components (${kubernetesParts.why})`);
   const seen = kubernetesParts.value.find((one) => one.name === part);
-  if (seen === undefined) return pending(`${part} on ${name} to be there`);
-  if (seen.wantedImage !== image) return due(`the config of ${name} to name ${image}`);
-  if (part === 'kube-proxy') return done(`its config names ${image}; the DaemonSet follows`);
+  if (seen === undefined) return pending(`${part} on ${name} to appear`);
+  if (seen.wantedImage !== image) return due(`the config of ${name} to specify ${image}`);
+  if (part === 'kube-proxy') return done(`its config specifies ${image}; the DaemonSet is updated later`);
   if (part !== 'kubelet') return judgePod(node, seen, { version, before });
   const kubelet = judgeKubelet(node, version);
   if (kubelet.kind !== 'done' || step.args.hasApiServer !== true) return kubelet;
@@ -164,7 +164,7 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
   if (behind === undefined) return;
   throw new IchorError(
     'refused',
-    `${step.args.part} on ${step.node} cannot go to ${version} yet: the API server on ${behind.node} is older, and no component may be newer than an API server`,
+    `${step.args.part} on ${step.node} cannot be upgraded to ${version} yet: the API server on ${behind.node} is older, and no component may be newer than an API server`,
     { hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.' },
   );
 }

@@ -90,7 +90,7 @@ export function planNetworkChanges(draft: Draft): void {
 }
 
 function trialLoss({ name }: NodeSpec): string {
-  return `${name} tries a new config: if that cuts it off, the only control plane is out of reach for ${TRY_MS / 60_000} minutes`;
+  return `${name} tries a new config: if that cuts it off, the only control plane is unreachable for ${TRY_MS / 60_000} minutes`;
 }
 
 interface PendingNetworkChange {
@@ -156,7 +156,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
   return done(
-    `${name} answers${isRepair(step) ? '' : ' and is well'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'in effect'}: ${step.args.changes.join(', ')}`,
+    `${name} answers${isRepair(step) ? '' : ' and is healthy'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'in effect'}: ${step.args.changes.join(', ')}`,
   );
 }
 

@@ -62,12 +62,12 @@ testJudge(moveNode, args, [
   ['it tries the new one', seen(secure('cp-1', ...NEW, READY, trial(true))), 'pending', 'to keep its new address'],
   ['somebody else tries a config', seen(secure('cp-1', ...OLD, trial(true, 1, false))), 'pending', 'to finish trying'],
   ['its pods know the old one', seen(secure('cp-1', ...NEW, registered(NOTED))), 'pending', 'to reboot with its new'],
-  ['etcd has its old one', seen(secure('cp-1', ...NEW, registered({ internalIps: [TO] }))), 'pending', 'etcd to know'],
+  ['etcd has its old one', seen(secure('cp-1', ...NEW, registered({ internalIps: [TO] }))), 'pending', 'etcd to list'],
   [
     'Kubernetes has its old one',
     seen(secure('cp-1', ...NEW, PEER, READY)),
     'pending',
-    `Kubernetes to know cp-1 at ${TO}`,
+    `Kubernetes to list cp-1 at ${TO}`,
   ],
   [
     'the note is still there',

@@ -157,7 +157,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it also has from ${holder}`);
   if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
-  return checkAddressRegistered(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes know it there`);
+  return checkAddressRegistered(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes report that address`);
 }
 
 /** The node's DHCP address: its Kubernetes InternalIP if it holds that, or else the address at which it answers. */
@@ -170,11 +170,11 @@ function leasedAddress(node: NodeObservation | undefined): string | undefined {
 /** Returns undefined once Kubernetes and etcd have the node's new address. */
 function checkAddressRegistered({ node, facts }: NodeObservation, to: string): Judgement | undefined {
   const registered = valueOf(facts.kubernetesNode);
-  if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to know ${node} at ${to}`);
+  if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to list ${node} at ${to}`);
   const etcd = valueOf(facts.etcd);
   if (etcd?.kind === 'member' && !etcd.self.peerUrls.some((url) => hostOfUrl(url) === to))
     return pending(
-      `etcd to know ${node} at ${to}`,
+      `etcd to list ${node} at ${to}`,
       'If the config sets `advertisedSubnets` for etcd, the new address must be in one of them.',
     );
   return registered.formerPlace === undefined ? undefined : due(`the record of the move to be removed from ${node}`);

@@ -37,7 +37,7 @@ testJudge(renameNode, args, [
     'Kubernetes knows only the old name',
     seen(secure('cp-1', RUNNING, VOTER, registered({ name: 'old' }), called('cp-1'))),
     'pending',
-    'to know the Node cp-1',
+    'the Node cp-1 to be registered',
   ],
   [
     'both Nodes are there',

@@ -149,13 +149,13 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
       ? pending(`${name} to take its new name`, 'The node has rebooted. `ichor plan` shows which config it runs.')
       : due(`${name} to reboot with its new name`);
   const registered = valueOf(node.facts.kubernetesNode);
-  if (registered?.name !== name) return pending(`Kubernetes to know the Node ${name}`);
+  if (registered?.name !== name) return pending(`the Node ${name} to be registered`);
   const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   const from = step.args.from;
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
     return due(`the Node ${from} to be deleted`);
-  return done(`${from} is ${name} now, in etcd and Kubernetes, too`);
+  return done(`${from} is now named ${name}, including in etcd and Kubernetes`);
 }
 
 async function run(step: RenameStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
@@ -199,7 +199,7 @@ function boundVolumes(
   const bound = claimsOn(from, load);
   if (bound.length === 0 || confirmed.has(`orphan:${name}/volumes`)) return undefined;
   return {
-    message: `volumes are bound to the name ${from}, and would be lost to their pods: ${bound.join(', ')}`,
+    message: `volumes are bound to the name ${from}, and their pods would lose them: ${bound.join(', ')}`,
     hint: `The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
   };
 }

@@ -24,7 +24,7 @@ export const writeMeta = defineStep<NodeStep<{ hash: string }>>({
   judge({ node, args }, observation) {
     const fact = nodeIn(observation, node)?.facts.metaNetwork;
     if (fact?.kind !== 'read') return pending(`${node} to answer`);
-    return fact.value?.hash === args.hash ? done('META key 10 is as in the file') : due(`${node} to store META key 10`);
+    return fact.value?.hash === args.hash ? done('META key 10 matches the file') : due(`${node} to store META key 10`);
   },
   action: {
     run: onNode((step, context, { session, options }) =>
@@ -60,7 +60,7 @@ export function planMetaWrites(draft: Draft): void {
     draft.differences.push({
       node: node.name,
       differences: [{ document: 'META', path: 'key 10', change: 'changed', ...change }],
-      why: "it would change the node's network without a way back; install the node again from its new boot medium",
+      why: "it would change the node's network with no rollback; reinstall the node from its new boot medium",
     });
   }
 }

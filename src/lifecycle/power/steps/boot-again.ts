@@ -108,7 +108,7 @@ async function rollBackNode({ name, session, options }: OpenNode): Promise<void>
       throw reason;
     throw new IchorError(
       'refused',
-      `${name} has nothing to go back to: it was never upgraded, or a failed installer deleted the previous image`,
+      `${name} has nothing to roll back to: it was never upgraded, or a failed installer deleted the previous image`,
       {
         cause: reason,
         hint: 'The node is unchanged. To run another version, set `talos:` in the file.',

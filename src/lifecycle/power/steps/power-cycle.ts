@@ -94,7 +94,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   )
     return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen === undefined || !isAnswering(seen))
-    return args.from === 'bios' ? done('it starts into the setup of its firmware') : pendingTalosAnswer(step, seen);
+    return args.from === 'bios' ? done('it is booting into firmware setup') : pendingTalosAnswer(step, seen);
   const mark = bootMarkOf(seen);
   if (mark === undefined && args.mark !== undefined) return pending(`${node} to report its boot id`);
   if (mark !== undefined && mark === args.mark) return awaitRestart(step);

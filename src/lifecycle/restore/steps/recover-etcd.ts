@@ -35,7 +35,7 @@ function judge(step: RecoverStep, observation: Observation, before?: Observation
   if (refusal === undefined || accepted === 0) return bootstrapEtcd.judge(step, observation, before, accepted);
   return failed(
     `Talos on ${step.node} cannot restore ${step.args.snapshot}: ${refusal}`,
-    'The file is unchanged. Correct the cause or name another snapshot, then run this again.',
+    'The snapshot file is unchanged. Correct the cause or specify another snapshot, then run this again.',
   );
 }
 

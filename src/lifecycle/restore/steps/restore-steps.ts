@@ -20,7 +20,7 @@ export const emptyEtcd = defineStep<NodeStep>({
   reads: ['stage', 'etcd'],
   deadlineMs: 10 * 60_000,
   traits: () => ({ emptiesEtcd: true }),
-  describe: ({ node }) => `take ${node} out of etcd, and delete its copy of the data`,
+  describe: ({ node }) => `remove ${node} from etcd, and delete its copy of the data`,
   outcome: () => ({ does: ['leave etcd'] }),
   judge({ node }, observation) {
     const seen = nodeIn(observation, node);

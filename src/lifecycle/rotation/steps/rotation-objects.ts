@@ -70,7 +70,7 @@ export const removeOldToken = defineTask({
 export const rewriteSecrets = defineTask({
   kind: 'rewrite-secrets',
   does: 'encrypt every Secret with the new key',
-  evidence: 'every Secret was written again',
+  evidence: 'every Secret was rewritten',
   deadlineMs: 60 * 60_000,
   needsApi: true,
   async run(_, context) {
@@ -167,7 +167,7 @@ const EXTENSION_TRUST = {
  */
 export const dropExtensionTrust = defineTask({
   kind: 'drop-extension-trust',
-  does: 'take the old CA out of the ConfigMap extension-apiserver-authentication',
+  does: 'remove the old CA from the ConfigMap extension-apiserver-authentication',
   evidence: 'extension API servers no longer trust the old CA',
   outcome: NO_OUTCOME,
   needsApi: true,

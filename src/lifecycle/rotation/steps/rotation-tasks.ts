@@ -69,7 +69,7 @@ async function tryEverywhere(
       const why = control.kind === 'unknown' ? control.why : 'it is refused';
       if (trials.mayBeImpossible)
         return {
-          seen: `the old ${title} could not be tried on ${node}: the request fails with the new one too (${why})`,
+          seen: `the old ${title} could not be tested on ${node}: the request fails with the new one too (${why})`,
         };
       return { waitingFor: `${node} to accept the new ${title} (${why})` };
     }

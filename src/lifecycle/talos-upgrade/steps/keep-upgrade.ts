@@ -62,14 +62,15 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   const failure = valueOf(node.facts.bootFailure);
   if (talos !== wanted || (schematic !== undefined && schematic !== (step.args.schematic ?? schematic))) {
     const why = failure === undefined ? '' : `: ${failure}`;
-    const message = `${step.node} went back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${why}`;
+    const message = `${step.node} rolled back to ${talos === wanted ? 'its earlier image' : talos}: its first boot of ${wanted} failed${why}`;
     // The file no longer asks for the failed version, so replan instead of failing.
     if (step.args.isGivenUp === true) return { kind: 'replan', why: message };
     const hint = 'No other node is taken down. Correct the cause in the file, then run this again.';
     return { kind: 'failed', code: 'failed', message, hint };
   }
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
-  if (failure !== undefined) return pending(`${step.node} to go back: its first boot of ${wanted} failed: ${failure}`);
+  if (failure !== undefined)
+    return pending(`${step.node} to roll back: its first boot of ${wanted} failed: ${failure}`);
   // Without a CNI, Talos never becomes ready and never commits the upgrade, so joining is enough.
   return nodeReady.judge(step, observation);
 }

@@ -190,7 +190,7 @@ function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
   const mayFallBack = valueOf(node.facts.mayFallBack) === true;
   if (isReady && mayFallBack) return pending(`Talos on ${node.node} to keep the new version for its next boot`);
   const rest = mayFallBack
-    ? 'registered; until a CNI runs, a reboot goes back to the version before'
+    ? 'registered; until a CNI runs, a reboot rolls back to the previous version'
     : 'registered, waits for a CNI';
   return done(`runs ${runsText(node)}, ${isReady ? 'Node Ready' : rest}`);
 }
@@ -201,7 +201,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
     return {
       kind: 'failed',
       code: 'failed',
-      message: `${step.node} went back to ${runsText(node)}: its first boot of ${step.args.talos} failed: ${why}`,
+      message: `${step.node} rolled back to ${runsText(node)}: its first boot of ${step.args.talos} failed: ${why}`,
       hint: 'No other node is taken down. Correct the cause in the file, then run this again.',
     };
   return {
@@ -371,7 +371,7 @@ async function storeForNextBoot(
   } catch (reason) {
     if (step.args.places === undefined || !(reason instanceof IchorError) || isTalosError(reason)) throw reason;
     // The running Talos may reject a setting that the new version supports. The next round then applies the setting, with another reboot.
-    report(`${name} gets the changes of its config after the upgrade (${reason.message})`);
+    report(`${name} gets its config changes after the upgrade (${reason.message})`);
     if (needed !== stored) await sendConfig(node, needed, 'staged');
   }
 }

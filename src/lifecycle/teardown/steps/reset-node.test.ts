@@ -35,13 +35,7 @@ testJudge(resetNode, ASKED, [
 ]);
 
 testJudge(resetNode, { ...ASKED, systemDisk: true }, [
-  [
-    'nothing is left to boot from',
-    goneFor(600_000),
-    'done',
-    'nothing to boot from but the network',
-    { before, accepted: 1 },
-  ],
+  ['nothing is left to boot from', goneFor(600_000), 'done', 'boot only from the network', { before, accepted: 1 }],
   ['it may never have got the call', goneFor(600_000), 'failed', 'not known whether', { before }],
   ['its firmware may still look', goneFor(60_000), 'pending', 'to come up in maintenance', { before }],
 ]);

@@ -102,7 +102,7 @@ async function run(step: ResetStep, context: StepContext, node: OpenNode): Promi
       'refused',
       `${node.name} has rebooted since the plan, so ${step.args.disks.join(', ')} may be another disk now`,
       {
-        hint: 'Nothing was wiped. Run this again, and name the disk by its link under /dev/disk/by-id.',
+        hint: 'Nothing was wiped. Run this again, and specify the disk by its link under /dev/disk/by-id.',
       },
     );
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
@@ -179,7 +179,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
   if (node?.reached.kind === 'secure') return judgeSecure(step, node);
   if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk && step.args.mustAnswer !== true)
-    return done('it is wiped, and nothing answers: it has nothing to boot from but the network or a USB drive');
+    return done('it is wiped, and nothing answers: it can now boot only from the network or a USB drive');
   return pending(
     `${step.node} to come up in maintenance`,
     'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',

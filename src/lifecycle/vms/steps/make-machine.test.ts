@@ -16,15 +16,15 @@ for (const kind of [createVm, startVm]) {
     ['it runs', seen(secure('cp-1', machine({ isRunning: true }))), 'done', 'runs on pve'],
     ['it is off', seen(secure('cp-1', machine({}))), 'pending', 'to start'],
     ['it is locked', seen(secure('cp-1', machine({ lock: 'clone' }))), 'pending', 'to be unlocked (clone)'],
-    ['it is not there', seen(secure('cp-1', ABSENT)), 'pending', 'to be made'],
+    ['it is not there', seen(secure('cp-1', ABSENT)), 'pending', 'to be created'],
     [
       'its id is taken',
       seen(secure('cp-1', machine({ isOurs: false, isRunning: true }))),
       'failed',
       'not created by Ichor',
     ],
-    ['Proxmox did not tell', seen(secure('cp-1')), 'pending', 'Proxmox to say'],
+    ['Proxmox did not tell', seen(secure('cp-1')), 'pending', 'Proxmox to report'],
     ['not looked for', seen(), 'pending', 'not asked yet'],
-    ['away, and Proxmox did not tell', seen(away('cp-1')), 'pending', 'Proxmox to say'],
+    ['away, and Proxmox did not tell', seen(away('cp-1')), 'pending', 'Proxmox to report'],
   ]);
 }

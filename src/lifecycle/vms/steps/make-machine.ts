@@ -47,10 +47,10 @@ function judge(step: MachineStep, observation: Observation): Judgement {
   const fact = nodeIn(observation, step.node)?.facts.virtualMachine;
   const vmid = step.args.vmid;
   if (fact === undefined || fact.kind === 'unread')
-    return pending(`Proxmox to say whether the machine ${vmid} is there (${fact?.why ?? 'not asked yet'})`);
+    return pending(`Proxmox to report whether VM ${vmid} exists (${fact?.why ?? 'not asked yet'})`);
   const machine = fact.value;
-  if (machine === null || machine.kind === 'absent') return due(`the virtual machine ${vmid} to be made`);
-  const where = machine.host ?? 'a host that the token has no right to see';
+  if (machine === null || machine.kind === 'absent') return due(`the virtual machine ${vmid} to be created`);
+  const where = machine.host ?? 'a host that the token has no permission to see';
   if (!machine.isOurs)
     return {
       kind: 'failed',

@@ -63,7 +63,7 @@ export const prepareVm = defineStep<VmStep<{ purpose: 'replace' | 'delete' }>>({
   reads: ['virtualMachine'],
   readsKubernetes: false,
   describe: ({ node, args }) =>
-    `check the token's rights${args.purpose === 'replace' ? ', the storages and the image' : ''} for VM ${args.vmid} of ${node}`,
+    `check the token's permissions${args.purpose === 'replace' ? ', the storages and the image' : ''} for VM ${args.vmid} of ${node}`,
   outcome: () => NO_OUTCOME,
   // The step changes nothing observable, so a completed call means that the checks passed.
   judge: (step, observation, _, accepted = 0) =>
@@ -103,7 +103,7 @@ export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
       step,
       observation,
       () => due(`VM ${step.args.vmid} to be deleted`),
-      done(`no VM has the number ${step.args.vmid}`),
+      done(`no VM has the ID ${step.args.vmid}`),
     ),
   action: { run: ({ node, args }, context) => machinesOf(context).delete(specOf(context, node), args, context) },
 });

@@ -181,8 +181,7 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   if (volume === undefined || !mustBeErased(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
-  if (why !== undefined)
-    return { kind: 'retry', why: `the cluster to be able to do without ${id}: ${why} ${WITHOUT_GATES}` };
+  if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why} ${WITHOUT_GATES}` };
   await removeVolumeDocument(node, step.args.document);
   const obstacle = await clearVolume(context.clock, node, id);
   if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
@@ -252,7 +251,7 @@ async function dropPartition(
 ): Promise<string | undefined> {
   if (volume.location === undefined || volume.location === volume.disk)
     throw new IchorError('refused', `${volume.id} on ${name} does not have its own partition`, {
-      hint: 'A whole disk is wiped by hand: `talosctl wipe disk`.',
+      hint: 'Wipe a whole disk by hand: `talosctl wipe disk`.',
     });
   const device = volume.location.replace(/^\/dev\//, '');
   try {

@@ -13,7 +13,7 @@ testJudge(volumeReady, ARGS, [
     'failed',
     'ext4',
   ],
-  ['Talos makes it', seen(secure('cp-1', volumes({ phase: 'waiting' }))), 'pending', 'to be made'],
+  ['Talos makes it', seen(secure('cp-1', volumes({ phase: 'waiting' }))), 'pending', 'to be created'],
   ['no partition matches', seen(secure('cp-1', volumes({ phase: 'missing' }))), 'pending', 'no partition'],
   ['its disk is busy', seen(secure('cp-1', volumes({ phase: 'failed', error: 'busy' }))), 'pending', 'busy'],
   [

@@ -48,7 +48,7 @@ export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: reado
       const ahead = all.find(
         ({ phase, error }) => phase === 'failed' && error !== undefined && isPermanentVolumeError(error),
       );
-      if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be made`);
+      if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be created`);
       return failed(
         `${volume.id} on ${step.node} waits behind ${ahead.id}, which failed: ${ahead.error}`,
         'Talos creates volumes in order, so a failed volume blocks the later ones.',
@@ -87,6 +87,6 @@ function remedyOf(error: string): string | undefined {
   if (error.includes('not enough space') || error.includes('wrong format'))
     return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
   if (error.includes('type mismatch') || error.includes('no encryption config'))
-    return 'A partition of that name is left from before. Give the volume back its former settings, or confirm that it is recreated.';
+    return 'A partition of that name already exists. Restore the previous settings of the volume, or confirm that it is recreated.';
   return undefined;
 }

@@ -26,7 +26,7 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
     const seen = nodeIn(observation, node);
     if (seen?.reached.kind === 'secure')
       return failed(
-        `${node} has got a config before ${args.volumes.join(', ')} was erased`,
+        `${node} received a config before ${args.volumes.join(', ')} was erased`,
         `The node may be running with its old data. \`ichor rebuild --node ${node}\` erases that data.`,
       );
     const disks = seen && valueOf(seen.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
