@@ -36,7 +36,7 @@ export function renderBalancer(cluster: Cluster, balancer: Balancer): string {
 
 function headLines(cluster: Cluster): readonly string[] {
   return [
-    `# Kubernetes API of ${cluster.name}, made from ${visibleText(cluster.file)} by \`ichor export balancer\`: edit that file, not this one.`,
+    `# Kubernetes API of ${cluster.name}, generated from ${visibleText(cluster.file)} by \`ichor export balancer\`: edit that file, not this one.`,
   ];
 }
 
@@ -55,7 +55,7 @@ function haproxyLines(cluster: Cluster): readonly string[] {
     '    balance leastconn',
     '    timeout connect 5s',
     '    timeout server 4h',
-    '    # Ready, and not only listening. The check needs no identity of the server: it carries no credentials.',
+    '    # Checks readiness, not only the open port. The check sends no credentials, so it need not verify the server.',
     '    option httpchk GET /readyz',
     '    http-check expect status 200',
     '    default-server check check-ssl verify none inter 3s fall 3 rise 2',
@@ -66,8 +66,8 @@ function haproxyLines(cluster: Cluster): readonly string[] {
 function nginxLines(cluster: Cluster): readonly string[] {
   return [
     ...headLines(cluster),
-    '# For the `stream` module, at the top level of nginx.conf. Plain nginx cannot ask /readyz: a control plane counts as down when it does',
-    '# not take connections.',
+    '# For the `stream` module, at the top level of nginx.conf. Plain nginx cannot probe /readyz: a control plane counts as down when it does',
+    '# not accept connections.',
     'stream {',
     `    upstream ${cluster.name}-control-planes {`,
     '        least_conn;',

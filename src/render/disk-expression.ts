@@ -53,6 +53,6 @@ function sizeTerm(text: string): string {
   const term = diskSizeExpression(text);
   if (term !== undefined) return term;
   throw new IchorError('invalid-input', `disk size "${text}" is not a comparison that Talos understands`, {
-    hint: 'Write for instance ">= 100GB" or "<= 2TB".',
+    hint: 'For example, write ">= 100GB" or "<= 2TB".',
   });
 }

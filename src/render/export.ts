@@ -20,7 +20,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
     '',
     'Machine configs for use with talosctl. They hold the secrets of the cluster: do not commit them.',
     '',
-    'Client configuration, out of the secrets bundle:',
+    'Generate the client configuration from the secrets bundle:',
     '',
     code(
       `talosctl gen config ${shellWord(cluster.name)} ${shellWord(cluster.endpoint.url)} --with-secrets ${shellWord(cluster.secrets)} --output-types talosconfig -o talosconfig`,
@@ -28,7 +28,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
       'export TALOSCONFIG=$PWD/talosconfig',
     ),
     '',
-    'Where the bundle is encrypted, decrypt it for that one command: `sops decrypt FILE > secrets.yaml`.',
+    'If the bundle is encrypted, decrypt it for that one command: `sops decrypt FILE > secrets.yaml`.',
     '',
     'Apply the configs (add `--insecure` for a machine in maintenance mode):',
     '',

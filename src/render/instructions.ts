@@ -28,10 +28,10 @@ export function renderInstructions(request: InstructionsRequest): string {
   return `${BEGIN}
 # Talos cluster ${cluster.name}
 
-This is about ${paths.map((path) => `\`${path}\``).join(', ')}. The machines run Talos Linux ${cluster.talos} and Kubernetes ${cluster.kubernetes}.
+These instructions apply to ${paths.map((path) => `\`${path}\``).join(', ')}. The machines run Talos Linux ${cluster.talos} and Kubernetes ${cluster.kubernetes}.
 
-Talos is immutable and has no shell, no SSH and no package manager. A machine is what its config says, the config is rendered from \`${file}\`, and
-it reaches the machine through the Talos API alone. System extensions (drivers, tools) are part of the image and loaded at boot.
+Talos is immutable and has no shell, no SSH and no package manager. Each machine is defined by its config. The config is rendered from \`${file}\`, and
+reaches the machine only through the Talos API. System extensions (drivers, tools) are part of the image and loaded at boot.
 
 ## Commands
 
@@ -39,19 +39,19 @@ ${folder === undefined ? '' : `In the folder \`${folder}\`:\n\n`}| to | run |
 |---|---|
 | find every mistake, after each edit | \`ichor check ${shellWord(file)}\` |
 | try it on simulated machines | \`ichor rehearse ${shellWord(file)}\` |
-| see what would change, what that disturbs, and what is left to a person | \`ichor plan${named}\` |
-| do it: bring up, add nodes, upgrade | \`ichor apply${named}\` |
-| see how the cluster is | \`ichor status${named}\` |
-| see what a node says | \`ichor logs NODE${named}\`, and \`services\`, \`events\`, \`dmesg\` likewise |
+| see what would change, what it disrupts, and which steps are manual | \`ichor plan${named}\` |
+| apply the changes: bring up, add nodes, upgrade | \`ichor apply${named}\` |
+| check the cluster's health | \`ichor status${named}\` |
+| read a node's logs | \`ichor logs NODE${named}\`, and \`services\`, \`events\`, \`dmesg\` likewise |
 
 ## Rules
 
-- Never SSH to a node: nothing answers. \`ichor logs\` and \`ichor services\` read what it says.
+- Never SSH to a node: it has no SSH server. Use \`ichor logs\` and \`ichor services\` instead.
 - Never change a node's configuration with \`kubectl edit\`: it does not last. Edit \`${file}\`.
 - Never edit a rendered machine config: render it again (\`ichor render${named}\`).
-- Another Talos version, extension or kernel argument takes an upgrade, which reboots the node: \`ichor plan${named}\` shows it, \`ichor apply${named}\` does it.
-- Run \`ichor apply\`, and what takes a node away (\`reboot\`, \`shutdown\`, \`reset\`, \`remove\` …), only when somebody asked for it.
-- Secrets are encrypted before they are committed: \`ichor secrets check --staged\` says whether they are. Never make new ones for a cluster that runs.
+- Changing the Talos version, an extension or a kernel argument requires an upgrade, which reboots the node: \`ichor plan${named}\` shows it, \`ichor apply${named}\` does it.
+- Run \`ichor apply\`, or any command that takes a node down (\`reboot\`, \`shutdown\`, \`reset\`, \`remove\` …), only when somebody asked for it.
+- Secrets are encrypted before they are committed: \`ichor secrets check --staged\` says whether they are. Never generate new ones for a running cluster.
 
 ## Nodes
 
@@ -95,6 +95,6 @@ export function replaceInstructions(file: string, text: string): string | undefi
 
 function extensionsText({ image: { schematic, installer } }: NodeSpec, listed: readonly string[]): string {
   if (listed.length > 0) return listed.join(', ');
-  if (schematic !== undefined) return `not known: those of schematic ${schematic.slice(0, 12)}`;
-  return installer === undefined ? 'none' : 'not known: those of its own installer';
+  if (schematic !== undefined) return `unknown: defined by schematic ${schematic.slice(0, 12)}`;
+  return installer === undefined ? 'none' : 'unknown: defined by a custom installer';
 }

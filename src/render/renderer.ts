@@ -226,8 +226,8 @@ function multiDocumentPatchError(base: readonly ConfigDocument[], steps: readonl
   });
   return new IchorError(
     'invalid-input',
-    `Talos ${talos} takes a JSON patch (RFC 6902) for a config of one document only, but this config already has others: ${listed.join('; ')}`,
-    { hint: 'Write it as a strategic merge: the part of the config that is to change, as YAML.' },
+    `Talos ${talos} accepts a JSON patch (RFC 6902) only for a single-document config, but this config has more documents: ${listed.join('; ')}`,
+    { hint: 'Write it as a strategic merge: a YAML fragment with only the settings to change.' },
   );
 }
 

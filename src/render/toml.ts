@@ -35,7 +35,7 @@ function valueText(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'boolean' || (typeof value === 'number' && Number.isFinite(value))) return String(value);
   if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
-  throw new IchorError('internal', `TOML has no form for ${typeof value}`);
+  throw new IchorError('internal', `TOML cannot represent ${typeof value}`);
 }
 
 function keyText(key: string): string {

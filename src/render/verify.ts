@@ -80,7 +80,7 @@ function messageAndHint(
     ...(clash === undefined
       ? {}
       : {
-          hint: `\`ichor config migrate - --to ${node.talos}\` shows the documents that take the place of an older patch.${document?.kind === 'KubeletConfig' ? EXTRA_MOUNTS : ''}`,
+          hint: `\`ichor config migrate - --to ${node.talos}\` shows the documents that replace an older patch.${document?.kind === 'KubeletConfig' ? EXTRA_MOUNTS : ''}`,
         }),
   };
 }

@@ -29,13 +29,13 @@ describe('ichor export instructions', () => {
 
     expect(code, stderr).toBe(0);
     for (const words of [
-      'about `iac/talos/**`',
+      'apply to `iac/talos/**`',
       'immutable and has no shell, no SSH',
-      'through the Talos API alone',
+      'only through the Talos API',
       'loaded at boot',
       'Never SSH',
       '`kubectl edit`',
-      'takes an upgrade',
+      'requires an upgrade',
       '| cp-1, cp-2, cp-3 | control plane | iscsi-tools |',
     ])
       expect(stdout).toContain(words);

@@ -48,7 +48,7 @@ describe('what is wrong in a file', () => {
   it('a JSON patch that meets a config of several documents is an error of check, and apply does not begin', () =>
     expectRefused(
       'patches: [[{ op: replace, path: /machine/install/wipe, value: true }]]',
-      /takes a JSON patch \(RFC 6902\) for a config of one document only.*HostnameConfig.* from Talos itself.*strategic merge/s,
+      /accepts a JSON patch \(RFC 6902\) only for a single-document config.*HostnameConfig.* from Talos itself.*strategic merge/s,
     ));
 
   // @proves F0-27

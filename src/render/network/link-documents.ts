@@ -61,7 +61,7 @@ function mainDocument(link: DesiredLink): Fragment {
 export function requireLinkName({ name, type }: DesiredLink): string {
   if (name !== '') return name;
   throw new IchorError('invalid-input', `a ${type} under \`links\` has no name`, {
-    hint: type === 'bond' ? 'Write for instance `name: bond0`.' : 'Write its `name`.',
+    hint: type === 'bond' ? 'For example, write `name: bond0`.' : 'Write its `name`.',
   });
 }
 

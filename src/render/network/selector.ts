@@ -50,7 +50,7 @@ function selectorTerm(key: string, value: unknown): string {
       return value === false ? '!(link.kind == "" && link.type == 1)' : 'link.kind == "" && link.type == 1';
     default:
       throw new IchorError('invalid-input', `a link cannot be selected by ${key}`, {
-        hint: 'Talos knows busPath, hardwareAddr, permanentAddr, pciID, driver and physical; from 1.12 on also match, an expression.',
+        hint: 'Talos supports busPath, hardwareAddr, permanentAddr, pciID, driver and physical. Talos 1.12 adds match, an expression.',
       });
   }
 }
