@@ -190,8 +190,8 @@ function withOwnMac(assembly: NodeAssembly, link: LinkInput): LinkInput {
   if (mac === undefined) {
     report(assembly, ['links'], {
       rule: 'selector-without-mac',
-      message: `a link of \`nodes.${assembly.name}\` is selected by the machine’s \`mac\`, and the node has none`,
-      hint: 'Write `mac:` at the node.',
+      message: `a link of \`nodes.${assembly.name}\` is selected by the machine’s \`mac\`, but the node has none`,
+      hint: 'Set `mac:` on the node.',
     });
     return link;
   }

@@ -90,7 +90,8 @@ function ignoredOfDisk(disk: DiskInput, index: number): readonly string[] {
   return unknown.map((key) => `\`${key}\` of disk ${index + 1} has no effect`);
 }
 
-const RAW_DEVICE = 'Proxmox lets no API token pass a PCI device by its address, so the VM does not get it';
+const RAW_DEVICE =
+  'Proxmox does not let an API token pass through a PCI device by its address, so the VM does not get it';
 
 /** Returns undefined for a device given by PCI address. A string is a mapping name, or Proxmox syntax such as `mapping=gpu,pcie=1`. */
 function pciDeviceOf(written: NonNullable<ProxmoxInput['hostpci']>[number]): VmPciDevice | undefined {

@@ -54,7 +54,7 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
     };
   }
   if (node === undefined || (key !== undefined && !isScalar(node) && !isMap(node)))
-    throw new IchorError('invalid-input', `Ichor cannot write ${value} at this place`, {
+    throw new IchorError('invalid-input', `Ichor cannot write ${value} at this position`, {
       where,
       hint: 'Nothing was written. Write it by hand.',
     });

@@ -122,7 +122,7 @@ class NullLedger {
         {
           ...byRule('null-removes-nothing'),
           message,
-          hint: `For an empty map write \`${key}: {}\`, else leave the key out.`,
+          hint: `For an empty map, write \`${key}: {}\`. Otherwise omit the key.`,
           where,
         } satisfies Finding,
       ];
@@ -158,7 +158,7 @@ function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefi
   if (text === undefined) {
     const hint = layer.isBase
       ? `The path under \`extends\` is relative to ${chain.at(-1) ?? 'the file'}.`
-      : 'Run `ichor init` to make one, or name it: --file PATH.';
+      : 'Run `ichor init` to create a cluster file, or specify one with --file PATH.';
     reading.findings.push({
       ...byRule('file-not-found'),
       message: `${path} cannot be read: there is no such file`,
@@ -237,7 +237,7 @@ function checkClasses(tree: MapTree, findings: Finding[]): void {
     } else if (chainFrom(tree, name).isCircle) {
       findings.push({
         ...byRule('class-circle'),
-        message: `class \`${name}\` extends itself, by way of ${chainFrom(tree, name).names.join(', ')}`,
+        message: `class \`${name}\` extends itself through ${chainFrom(tree, name).names.join(', ')}`,
         where,
       });
     }
@@ -288,7 +288,7 @@ function unknownClass(
     guess === undefined ? `Classes of this file: ${known.join(', ') || 'none'}.` : `Did you mean \`${guess}\`?`;
   return {
     ...byRule('unknown-class'),
-    message: `${at.who} builds on class \`${name}\`, which does not exist`,
+    message: `${at.who} inherits from class \`${name}\`, which does not exist`,
     hint,
     where: at.where,
   };

@@ -91,7 +91,7 @@ function syntaxFinding(
   const where = positionOf(reading, error.pos[0] ?? 0);
   const rule = error.code === 'DUPLICATE_KEY' ? 'duplicate-key' : 'yaml-syntax';
   if (error.code === 'DUPLICATE_KEY') {
-    const message = 'this key is twice in the same map; only one of them can count';
+    const message = 'this key appears twice in the same map; only one value can apply';
     return { severity: 'error', rule, message, where };
   }
   if (error.code === 'MULTIPLE_DOCS') {

@@ -77,11 +77,15 @@ describe('words of other tools', () => {
     (await load(spoiled(edit))).findings.map(({ hint }) => hint);
 
   test('are answered with the word and the place that they have here', async () => {
-    expect(await hints(['talos: v1.13.9', 'talosVersion: v1.13.9'])).toContain('Here that is `talos`.');
-    expect(await hints(['network:\n', 'vip: 10.0.4.100\nnetwork:\n'])).toEqual(['Here that is `network: {vip: …}`.']);
+    expect(await hints(['talos: v1.13.9', 'talosVersion: v1.13.9'])).toContain(
+      'The equivalent in a cluster file is `talos`.',
+    );
+    expect(await hints(['network:\n', 'vip: 10.0.4.100\nnetwork:\n'])).toEqual([
+      'The equivalent in a cluster file is `network: {vip: …}`.',
+    ]);
     expect(await hints(['w-1: { role', 'w-1: { ipAddress: w-1, schematic: abc, role'])).toEqual([
-      'Here that is `address`.',
-      'Here that is `image: {schematic: …}`.',
+      'The equivalent in a cluster file is `address`.',
+      'The equivalent in a cluster file is `image: {schematic: …}`.',
     ]);
   });
 

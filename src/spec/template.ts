@@ -62,7 +62,7 @@ export function renderTemplate(options: TemplateOptions): string {
     ...endpointLines(vip, first),
     `talos: ${talos}`,
     `kubernetes: ${kubernetes}`,
-    'secrets: secrets.sops.yaml # made by the first `ichor apply`, encrypted; keep it in Git with this file',
+    'secrets: secrets.sops.yaml # created by the first `ichor apply`, encrypted; keep it in Git with this file',
     '',
     'network:',
     `  subnet: ${subnet}`,
@@ -70,7 +70,7 @@ export function renderTemplate(options: TemplateOptions): string {
     isIpv6 ? '  nameservers: ["2606:4700:4700::1111", "2620:fe::fe"]' : '  nameservers: [1.1.1.1, 9.9.9.9]',
     ...(vip === undefined
       ? []
-      : [`  vip: ${vip} # a free address: one control plane answers there, another takes over`]),
+      : [`  vip: ${vip} # a free address: one control plane holds it, with failover to the others`]),
     ...(isIpv6
       ? [`  pods: ${IPV6_RANGES.pods}`, `  services: ${IPV6_RANGES.services}`]
       : [
@@ -79,7 +79,7 @@ export function renderTemplate(options: TemplateOptions): string {
     '',
     ...(workers.length > 0
       ? []
-      : ['scheduling: true # there are no workers: control planes carry the workloads', LOAD_BALANCER_LINE, '']),
+      : ['scheduling: true # there are no workers: control planes run the workloads', LOAD_BALANCER_LINE, '']),
     'classes: # what machines have in common',
     '  metal:',
     '    platform: metal',
@@ -89,7 +89,7 @@ export function renderTemplate(options: TemplateOptions): string {
     ...planes.flatMap(nodeLines),
     ...workers.flatMap(nodeLines),
     '',
-    '# Talos documents or fragments, at cluster, class or node level; the node has the last word.',
+    '# Talos documents or fragments, at cluster, class or node level; node patches take precedence.',
     '# patches:',
     '#   - machine: { sysctls: { vm.max_map_count: "262144" } }',
   ];
@@ -180,6 +180,6 @@ export function kubernetesFor(talos: string): string {
   const [newest] = fitting.toSorted((left, right) => compareVersions(right, left));
   if (newest !== undefined) return newest;
   throw new IchorError('invalid-input', `no Kubernetes version is known for Talos ${talos}`, {
-    hint: `Name one with --kubernetes. Known are Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,
+    hint: `Specify one with --kubernetes. Ichor knows Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,
   });
 }

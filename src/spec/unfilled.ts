@@ -27,7 +27,7 @@ export function unfilledFinding(
   node: string,
   where: SourcePosition | undefined,
 ): Finding {
-  const meant = `If it is meant literally: literal: [${JSON.stringify(text)}].`;
+  const meant = `To keep it as literal text, add literal: [${JSON.stringify(text)}].`;
   const problem =
     kind === 'empty'
       ? {

@@ -46,7 +46,7 @@ export function withoutSampleFindings(cluster: Cluster, findings: readonly Findi
     // Talos' decoder does not say which value of a patch it refuses.
     const suspect = uses.find(({ patch }) => isSamePlace(patch, finding.where));
     if (finding.rule !== 'patch-refused' || suspect === undefined) return finding;
-    const hint = `The stand-in for \`\${${suspect.name}}\` may be the cause. \`ichor render\` validates the real value.`;
+    const hint = `The sample value for \`\${${suspect.name}}\` may be the cause. \`ichor render\` validates the real value.`;
     return { ...finding, severity: 'warning', hint };
   });
 }

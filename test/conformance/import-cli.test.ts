@@ -159,7 +159,7 @@ describe('ichor import talhelper', () => {
 
     expect(without).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('talenv.yaml is encrypted, and no key here opens it'),
+      stderr: expect.stringContaining('talenv.yaml is encrypted, and no available key decrypts it'),
     });
     expect(given.code, given.stderr).toBe(0);
     expect(json(given)['notes']).toContainEqual(expect.objectContaining({ kind: 'check', place: 'talenv.yaml' }));
@@ -506,7 +506,7 @@ it('gives patch files beside the configs to the machines that their names mean, 
   expect(spec).toMatch(/^patches:\n(?: {2}.*\n)*? {2}- "@talos\/patches\/all.yaml"/m);
   expect(spec).toMatch(/^ {2}controlplane:\n(?: {4}.*\n)*? {6}- "@talos\/patches\/cp.yaml"/m);
   expect(notes).toContainEqual(
-    expect.objectContaining({ place: 'patches/work.yaml', reason: 'its settings are in the configs already' }),
+    expect.objectContaining({ place: 'patches/work.yaml', reason: 'its settings are already in the configs' }),
   );
   expect(notes).toContainEqual(expect.objectContaining({ place: 'patches/odd.yaml', kind: 'lost' }));
 });

@@ -90,7 +90,7 @@ describe('topf', () => {
       'topf',
     );
 
-    expect(report).toContain(`all/1.yaml.tpl: what it computes from \`${key}\``);
+    expect(report).toContain(`all/1.yaml.tpl: values computed from \`${key}\``);
   });
 
   it.each([

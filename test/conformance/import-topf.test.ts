@@ -73,7 +73,7 @@ it('patches that no node gets, and keys that Ichor does not know, are listed', a
 });
 
 it.each([
-  ['all/a.yaml.tpl', 'a: {{ randAlpha 5 }}\n', /all\/a\.yaml\.tpl:1 holds the Go template/],
+  ['all/a.yaml.tpl', 'a: {{ randAlpha 5 }}\n', /all\/a\.yaml\.tpl:1 contains the Go template/],
   ['all/a.yaml', 'machine: { sysctl: {} }\n', /all\/a\.yaml does not fit the config of k8s-0/],
   ['all/a.yaml', '- op: add\n', /all\/a\.yaml is not a strategic merge patch/],
   ['topf.yaml', 'clusterName: a\n', /topf\.yaml: clusterEndpoint/],

@@ -51,7 +51,7 @@ const WRONG: readonly Case[] = [
   [['check', 'latin1.yaml'], 1, ['latin1.yaml is not UTF-8', 'line 1']],
   [['render', 'folder'], 1, ['folder is a folder']],
   [['check', 'two.yaml'], 1, ['one YAML document']],
-  [['check', 'twice.yaml'], 1, ['is twice']],
+  [['check', 'twice.yaml'], 1, ['appears twice']],
   [['check', 'broken.yaml'], 1, ['broken.yaml:', 'not valid YAML']],
   [['check', 'future.yaml'], 1, ['future.yaml:1:']],
   [['check', 'patch.yaml'], 1, ['  > ', 'no key `machine.sysctl`', 'Did you mean sysctls?']],

@@ -25,8 +25,8 @@ function check(place: string, what: string, reason: string): ImportNote {
 function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[] {
   const holders = [...nodes, ...classes.filter(({ values }) => 'extends' in values)];
   const files = new Set(holders.flatMap(({ patches }) => patches.flatMap(({ sharedFile }) => sharedFile ?? [])));
-  const reason = 'they are written under the nodes that have them. A new node needs its own copy';
-  return [...files].map((file) => check(file, 'settings for single nodes', reason));
+  const reason = 'they are repeated under each node that uses them. A new node needs its own copy';
+  return [...files].map((file) => check(file, 'node-specific settings', reason));
 }
 
 function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
@@ -51,7 +51,7 @@ function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] 
 function literals({ values }: SpecDraft): readonly ImportNote[] {
   const texts = textList(values['literal']);
   const reason =
-    'the old configs have these texts, so the nodes get them unchanged. Move any that should have been filled in to `variables`';
+    'the old configs contain these strings literally, so the nodes get them unchanged. Move any that should have been filled in to `variables`';
   return texts.length === 0 ? [] : [check('literal', texts.join(', '), reason)];
 }
 

@@ -36,7 +36,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was, is }) => isNameList(path) && isWithin(was, is),
     reason:
-      'Ichor puts every name of the endpoint, the VIP and `certSANs` into both certificates, each once; none that was there is missing',
+      'Ichor puts every name of the endpoint, the VIP and `certSANs` into both certificates, without duplicates; no existing name is lost',
     isSameMeaning: true,
   },
   {
@@ -52,7 +52,7 @@ const REASONS: readonly Reason[] = [
       saysOnlyUp(is) &&
       hasNetwork(configs.was),
     reason:
-      'Ichor writes a document for every link that it knows; this one says only that the link comes up, and default DHCP was off already',
+      'Ichor writes a document for every known link; this one only brings the link up, and default DHCP was already off',
     isSameMeaning: true,
   },
   {
@@ -93,7 +93,7 @@ const REASONS: readonly Reason[] = [
       const { was, is } = found;
       return typeof was === 'string' && durationText(was) === is && fieldKind(found) === 'duration';
     },
-    reason: 'the same duration as Talos writes it',
+    reason: 'the same duration, in the format that Talos uses',
     isSameMeaning: true,
   },
   {
@@ -104,7 +104,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ document, path, was, is }) =>
       document === 'ResolverConfig' && path.startsWith('searchDomains') && is === undefined && isFalse(was),
-    reason: 'that is the default of Talos',
+    reason: 'that is the Talos default',
     isSameMeaning: true,
   },
   {
@@ -127,13 +127,13 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ path, was, is }) => /^(machine\.install|installer)\.image$/.test(path) && sameImage(was, is),
-    reason: 'the same image under the name that the Image Factory has for it',
+    reason: 'the same image under its Image Factory name',
     isSameMeaning: true,
   },
   {
     matches: ({ path, was, is }) =>
       /^(machine\.install|installer)\.image$/.test(path) && was !== undefined && is !== undefined,
-    reason: 'the installer follows from `talos` and `image` now; only a new install reads it',
+    reason: 'the installer is now derived from `talos` and `image`; only a new install reads it',
     isSameMeaning: false,
   },
   {
@@ -157,7 +157,7 @@ const REASONS: readonly Reason[] = [
       is === undefined &&
       ['"flannel"', '{"name":"flannel"}'].includes(jsonText(was)) &&
       !isWorker(configs.is),
-    reason: 'Flannel is the default of Talos',
+    reason: 'Flannel is the Talos default',
     isSameMeaning: true,
   },
   {
@@ -178,7 +178,7 @@ const REASONS: readonly Reason[] = [
       path === 'machine.install.disk' &&
       is === undefined &&
       valueAt(configs.was.get('v1alpha1'), 'machine', 'install', 'diskSelector') !== undefined,
-    reason: 'Talos takes the disk selector, and ignores the path beside it',
+    reason: 'Talos uses the disk selector and ignores the disk path',
     isSameMeaning: true,
   },
   {
@@ -190,7 +190,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was, is }) =>
       path.endsWith('.deviceSelector') && jsonText(was) === '{"physical":true}' && isRecord(is),
-    reason: 'the config meant every physical card, and the file names the one with the machine’s MAC',
+    reason: 'the old config selected every physical card; the cluster file selects the one with the machine’s MAC',
     isSameMeaning: false,
   },
   {
@@ -228,19 +228,19 @@ const REASONS: readonly Reason[] = [
       (document === 'v1alpha1' && path === 'machine.install') ||
       (document === 'UnattendedInstallConfig' && path === ''),
     reason:
-      'Talos 1.14 has a document of its own for the install disk and the image, which only a new install reads; it chooses the disk by an expression',
+      'Talos 1.14 has a separate document for the install disk and the image, which only a new install reads; it chooses the disk by an expression',
     isSameMeaning: false,
   },
   {
     matches: ({ path }) => /^(machine\.install\.disk(Selector)?|provisioning\.diskSelector\.match)$/.test(path),
-    reason: 'the file names the disk that Talos is installed on; only a new install reads it',
+    reason: 'the cluster file specifies the disk that Talos is installed on; only a new install reads it',
     isSameMeaning: false,
   },
   {
     matches: ({ document, path }) =>
       document === 'KubeEtcdEncryptionConfig' && path.endsWith('.secretbox.keys[0].name'),
     reason:
-      'talhelper 3.1.16 calls the key that encrypts Secrets `key1`, Talos 1.14 calls it `key2`; the project has no secrets file, so that no cluster depends on the name',
+      'talhelper 3.1.16 calls the key that encrypts Secrets `key1`, Talos 1.14 calls it `key2`; the project has no secrets file, so no cluster depends on the name',
     isSameMeaning: false,
   },
   {
@@ -248,18 +248,17 @@ const REASONS: readonly Reason[] = [
       was === undefined &&
       ((document === 'SecurityProfileConfig' && path === '') ||
         (document === 'VolumeConfig/EPHEMERAL' && (path === '' || path === 'mount'))),
-    reason:
-      'Talos 1.14 has more protection in new configs than the library of talhelper 3.1.16; only new nodes get these settings',
+    reason: 'Talos 1.14 generates more hardening settings than talhelper 3.1.16; only new nodes get these settings',
     isSameMeaning: false,
   },
   {
     matches: ({ path, was, is }) => sameEntries(was, is) && IN_ORDER.test(path),
-    reason: 'the same entries in another order, and earlier entries take precedence',
+    reason: 'the same entries in a different order, and earlier entries take precedence',
     isSameMeaning: false,
   },
   {
     matches: ({ was, is }) => sameEntries(was, is),
-    reason: 'the same entries in another order: patches of the cluster come before those of a node here',
+    reason: 'the same entries in a different order: Ichor applies cluster patches before node patches',
     isSameMeaning: true,
   },
   {
@@ -277,22 +276,22 @@ const REASONS: readonly Reason[] = [
             'machine.features.kubePrism',
             valueAt(configs.is.get(document), 'machine', 'features', 'kubePrism'),
           ))),
-    reason: 'this setting is off by default; the file makes that explicit',
+    reason: 'this setting is off by default; the cluster file makes that explicit',
     isSameMeaning: true,
   },
   {
     matches: ({ path, was, is }) => path.endsWith('image') && [was, is].every((one) => STOCK_IMAGE.test(String(one))),
-    reason: 'the images of Kubernetes follow from `kubernetes` now',
+    reason: 'the Kubernetes images are now derived from `kubernetes`',
     isSameMeaning: false,
   },
   {
     matches: ({ path, was, is }) => path.endsWith('registerWithFQDN') && (was ?? false) === (is ?? false),
-    reason: 'that is the default of Talos',
+    reason: 'that is the Talos default',
     isSameMeaning: true,
   },
   {
     matches: ({ path, was, is }) => was === undefined && is === DEFAULT_WIPE[path],
-    reason: 'that is the default of Talos',
+    reason: 'that is the Talos default',
     isSameMeaning: true,
   },
   {
@@ -305,7 +304,7 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ was, is }) => typeof was === 'string' && typeof is === 'string' && isFilled(was, is),
-    reason: 'talhelper leaves the variables of extra manifests as they are written; here they have their values',
+    reason: 'talhelper does not substitute variables in extra manifests, but Ichor does',
     isSameMeaning: false,
   },
   {

@@ -55,7 +55,7 @@ export interface DraftOptions {
 export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOptions): ConfigsDraft {
   const plane = all.find(({ role }) => role === 'controlplane');
   if (plane === undefined)
-    throw new IchorError('invalid-input', 'there is no config of a control plane among these', {
+    throw new IchorError('invalid-input', 'none of these configs is for a control plane', {
       hint: 'A worker’s config lacks the cluster-wide settings.',
     });
   const configs = new Map<string, MachineConfig>();
@@ -209,7 +209,7 @@ function dnsNameOf({ address = '' }: MachineConfig): string | undefined {
 function addressNotes({ name, config }: ImportedNode): readonly ImportNote[] {
   if ((machineAddressing(config).ip ?? dnsNameOf(config)) !== undefined) return [];
   const reason =
-    'the config does not say where the machine answers: write `address: { reserved: IP }`, or `mac` and `network.subnet`';
+    'the config does not contain the machine’s address: set `address: { reserved: IP }`, or `mac` and `network.subnet`';
   return [{ kind: 'check', place: config.file, what: `${name} has no address`, reason }];
 }
 
@@ -224,7 +224,7 @@ function guessedVersions(plane: MachineConfig): readonly ImportNote[] {
       kind: 'check',
       place: plane.file,
       what: `${key}: ${FALLBACK_VERSIONS[key]}`,
-      reason: 'the config names no image with a version: set the running version, or `ichor apply` will change it',
+      reason: 'the config has no image with a version tag: set the running version, or `ichor apply` will change it',
     }));
 }
 

@@ -98,7 +98,7 @@ test.each([
 });
 
 test('a folder without a machine is refused with what to name', () => {
-  expect(() => readMatchbox([])).toThrow(/chooses a machine by MAC, UUID or serial/);
+  expect(() => readMatchbox([])).toThrow(/selects a machine by MAC, UUID or serial/);
 });
 
 test('without configs the machines alone make a file, with what is guessed said', () => {

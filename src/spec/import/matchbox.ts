@@ -59,7 +59,7 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
       return machineOf({ file, id: node, group: value, profile: profiles.get(name)?.value, profileName: name }, notes);
     });
   for (const [id, { file }] of profiles)
-    if (!used.has(id)) notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group names it' });
+    if (!used.has(id)) notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses it' });
   for (const { file, id, value } of read) {
     const written = asText(value['id']);
     if (written === undefined || written === id) continue;
@@ -67,8 +67,8 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
     notes.push({ kind: 'changed', place: `${file}: id`, what: JSON.stringify(written), reason });
   }
   if (machines.length === 0)
-    throw new IchorError('not-found', 'no group of this matchbox folder chooses a machine by MAC, UUID or serial', {
-      hint: 'Name the folder that matchbox has as -data-path, with groups/ and profiles/ in it.',
+    throw new IchorError('not-found', 'no group in this matchbox folder selects a machine by MAC, UUID or serial', {
+      hint: 'Specify matchbox’s -data-path folder, which contains groups/ and profiles/.',
     });
   return { machines: joined(machines), notes, secrets: secretsOfDocuments(read.map(({ value }) => value)) };
 }
@@ -105,7 +105,7 @@ export function bootArgumentNotes(machines: readonly MatchboxMachine[]): readonl
       place: 'boot.args',
       what,
       reason:
-        'these arguments applied only to the network boot. Add them to `image.kernelArgs` to give them to the installed system, which takes an upgrade',
+        'these arguments applied only to the network boot. Add them to `image.kernelArgs` to give them to the installed system, which requires an upgrade',
     }));
 }
 
@@ -186,7 +186,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       'lost',
       `${file}: metadata.${key}`,
       JSON.stringify(metadata[key]),
-      'it is for templates, which the cluster file replaces',
+      'only templates use metadata, and the cluster file replaces them',
     );
   for (const key of Object.keys(selector))
     if (!['mac', 'uuid', 'serial'].includes(key))
@@ -194,7 +194,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
         'lost',
         `${file}: selector.${key}`,
         JSON.stringify(selector[key]),
-        'a machine is chosen by MAC, UUID or serial',
+        'Ichor selects machines only by MAC, UUID or serial',
       );
   const mac = macOf(asText(selector['mac']));
   if (selector['mac'] !== undefined && mac === undefined)
@@ -202,11 +202,12 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       'lost',
       `${file}: selector.mac`,
       JSON.stringify(selector['mac']),
-      'it is not a MAC: matchbox takes the default group for this machine',
+      'it is not a MAC: matchbox uses the default group for this machine',
     );
   const [uuid, serial] = [asText(selector['uuid'])?.toLowerCase(), asText(selector['serial'])];
   if (mac === undefined && uuid === undefined && serial === undefined) {
-    const reason = 'it chooses no single machine: a machine that is in no group of its own is not installed by Ichor';
+    const reason =
+      'it does not select one specific machine, and Ichor installs only machines that have their own group';
     note('lost', file, Object.keys(selector).length === 0 ? 'the default group' : 'the group', reason);
     return [];
   }
@@ -255,7 +256,7 @@ function bootOf(
       'check',
       `${place}: boot.kernel`,
       kernel,
-      'assets of a Talos release carry no extensions; name hardware and extensions in the cluster file',
+      'Talos release assets contain no extensions; list hardware and extensions in the cluster file',
     );
   const arch = /arm64|aarch64/.test(kernel) ? 'arm64' : 'amd64';
   const args = textList(boot['args']).flatMap((text) => text.trim().split(/\s+/));
@@ -266,7 +267,7 @@ function bootOf(
       'changed',
       `${place}: boot.args`,
       config.split('?')[0] ?? config,
-      'a config is not fetched any more: the machine waits in maintenance, and `ichor apply` sends it over the encrypted Talos API',
+      'the machine no longer fetches its config: it waits in maintenance mode, and `ichor apply` sends the config over the encrypted Talos API',
     );
   const kernelArgs = ownArgs(args, talos, arch);
   for (const argument of kernelArgs.filter(holdsSecret))
@@ -274,7 +275,7 @@ function bootOf(
       'lost',
       `${place}: boot.args`,
       keyOf(argument),
-      'it has a secret in it, and matchbox gives it to every machine that asks',
+      'it contains a secret, and matchbox serves it to every machine that asks',
     );
   return {
     ...(talos !== undefined && { talos }),

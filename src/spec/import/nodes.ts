@@ -222,7 +222,7 @@ function draftOf({ entry, role, place }: Row, name: string, note: Note): DraftNo
       `${place}`,
       'check',
       `${name} has no install disk`,
-      'the list does not say; `ichor discover` lists the disks of a machine',
+      'the list does not specify one; `ichor discover` lists the disks of a machine',
     );
   return {
     name,

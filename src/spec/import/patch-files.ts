@@ -26,8 +26,8 @@ export function withPatchFiles(
     const isThere = (meant.length > 0 ? meant : draft.nodes).every(({ name }) => !changes(name, file.text));
     if (meant.length === 0 || isThere) {
       const reason = isThere
-        ? 'its settings are in the configs already'
-        : 'its name does not say which machines it is for: name it under `patches:` as "@PATH" where it belongs';
+        ? 'its settings are already in the configs'
+        : 'its name does not say which machines it is for: add it as "@PATH" to the right `patches:` list';
       notes.push({ kind: isThere ? 'check' : 'lost', place: file.name, what: 'a patch', reason });
       continue;
     }

@@ -96,7 +96,7 @@ export function revealedNotes(text: string, encrypted: readonly SecretVariable[]
       kind: 'secret',
       place: file,
       what: `\`${key}\``,
-      reason: 'it is encrypted there, and the cluster file has it in a key that takes no reference',
+      reason: 'it was encrypted, but is plain text in the cluster file because its key does not accept a reference',
     }));
 }
 

@@ -151,7 +151,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
 /** Steps in Terraform so that its next run leaves the nodes alone. */
 export function terraformHandoverSteps({ owned }: TerraformState): readonly string[] {
   return [
-    'Terraform still keeps these nodes: its next `terraform apply` could send them old configs, or reset them. Before that, run',
+    'Terraform still manages these nodes: its next `terraform apply` could send them old configs, or reset them. Before that, run',
     ...owned.map((address) => `  terraform state rm ${shellWord(address)}`),
     'and delete these resources from the .tf files.',
   ];
@@ -161,7 +161,7 @@ function parsed(text: string, name: string): PlainMap {
   const value = parseJsonFile(text, name, 'Create the file with `terraform show -json > state.json`.');
   if (isRecord(value) && isRecord(value['values'])) return value;
   throw new IchorError('invalid-input', `${name} is not what \`terraform show -json\` prints: it has no \`values\``, {
-    hint: 'A terraform.tfstate has another form: run `terraform show -json > state.json` in its folder.',
+    hint: 'A terraform.tfstate has a different format: run `terraform show -json > state.json` in its folder.',
   });
 }
 

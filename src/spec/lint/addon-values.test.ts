@@ -41,11 +41,16 @@ test.each<[keyof typeof FILES, wrong: string, right: string, said: string]>([
   ['cilium', 'k8sServiceHost: 10.0.4.101, k8sServicePort: 6443', 'k8sServiceHost: 127.0.0.1', 'is cp-1'],
   ['cilium', 'k8sServiceHost: lb.lan', 'k8sServiceHost: lb.lan, k8sServicePort: 443', 'is 7445'],
   ['cilium', 'k8sServiceHost: 10.96.0.1', '', 'without kube-proxy'],
-  ['cilium', 'k8sServiceHostRef: { name: a }', 'k8sServiceHostRef: { name: a }, k8sServiceHost: ""', 'is refused'],
+  [
+    'cilium',
+    'k8sServiceHostRef: { name: a }',
+    'k8sServiceHostRef: { name: a }, k8sServiceHost: ""',
+    'cannot be combined',
+  ],
   ['cilium on Talos 1.14', 'k8sServicePort: 6443', '', 'localhost:6443 on w-1'],
   ['cilium with KubePrism at 7000', '', 'k8sServicePort: 7000', 'localhost:7445'],
   ['cilium without KubePrism', '', 'k8sServiceHost: 10.0.4.100, k8sServicePort: 6443', 'cannot reach the API'],
-  ['cilium with kube-proxy', 'k8sServiceHost: localhost', '', 'is missing'],
+  ['cilium with kube-proxy', 'k8sServiceHost: localhost', '', 'is required'],
   [
     'cilium',
     'securityContext: { capabilities: { ciliumAgent: [SYS_MODULE] } }',
@@ -62,7 +67,7 @@ test.each<[keyof typeof FILES, wrong: string, right: string, said: string]>([
     'ipam: { mode: cluster-pool, operator: { clusterPoolIPv4PodCIDRList: [10.42.0.0/16] } }',
     'address of cp-1',
   ],
-  ['cilium', 'routingMode: native', 'routingMode: native, enableIPv4Masquerade: false', 'must contain the pods'],
+  ['cilium', 'routingMode: native', 'routingMode: native, enableIPv4Masquerade: false', 'must contain the pod range'],
   [
     'cilium',
     'routingMode: native, ipv4NativeRoutingCIDR: 10.42.0.0/16',

@@ -123,12 +123,12 @@ function argoCdProblems({ values, kubernetes }: ValuesContext): readonly ValuesP
       ),
     written.get('crds.install') === false &&
       !kubernetes.manifests.some((text) => text.includes('argoproj')) &&
-      cannotWork('crds.install', 'is false, so a new cluster lacks the kind Application'),
+      cannotWork('crds.install', 'is false, so a new cluster lacks the Application CRD'),
     written.get('redis.enabled') === false &&
       !hasRedis &&
       cannotWork(
         'redis.enabled',
-        'is false, and no other Redis is named',
+        'is false, and no other Redis is configured',
         'Remove the value, or set `redis-ha` or `externalRedis`.',
       ),
   ].filter((problem) => problem !== false);

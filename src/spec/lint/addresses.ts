@@ -21,7 +21,7 @@ export const addressConfigRules: readonly ConfigRule[] = [
     check: checkAddresses,
   },
   { name: 'no link has the address of another node', check: checkLinkAddresses },
-  { name: 'the gateway is in reach', check: checkGateway },
+  { name: 'the gateway is reachable', check: checkGateway },
   { name: 'VIPs are in the subnet, and are not the gateway', check: checkVips },
 ];
 

@@ -50,7 +50,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
         message: `\`${name}\` is not an official overlay that Ichor knows, and the public Image Factory builds only official ones`,
         hint:
           meant === undefined
-            ? '`ichor explain hardware` lists the boards. Name a community build as `image.installer`.'
+            ? '`ichor explain hardware` lists the boards. For a community build, set `image.installer`.'
             : `Did you mean \`${meant}\`?`,
       },
     ];
@@ -60,11 +60,11 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
       !isAtLeastMinor(talos, board.since) && {
         severity: isOfficial ? 'error' : 'warning',
         rule: 'hardware-needs-newer-talos',
-        message: `the overlay \`${name}\` needs Talos ${board.since} or later, and \`${node}\` is to run ${talos}`,
+        message: `the overlay \`${name}\` needs Talos ${board.since} or later, but \`${node}\` is set to ${talos}`,
       },
     image.arch !== 'arm64' && {
       ...byRule('hardware-arch'),
-      message: `the overlay \`${name}\` is for arm64, and \`${node}\` is ${image.arch}`,
+      message: `the overlay \`${name}\` is for arm64, but \`${node}\` is ${image.arch}`,
       hint: 'Remove `image.arch`.',
     },
     isOfficial &&
@@ -72,7 +72,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
         severity: 'warning',
         rule: 'overlay-unknown',
         message: `the Image Factory takes the overlay \`${name}\` from ${official}, not from ${source}`,
-        hint: `Write \`image: ${official}\`. Name a community build as \`image.installer\`.`,
+        hint: `Write \`image: ${official}\`. For a community build, set \`image.installer\`.`,
       },
   ];
 }
@@ -118,17 +118,17 @@ function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay:
     other !== undefined && {
       severity: image.overlay === undefined ? 'error' : 'warning',
       rule: 'two-boards',
-      message: `\`${name}\` names the boards ${overlay.name} and ${other}, and an image has one overlay`,
+      message: `\`${name}\` lists the boards ${overlay.name} and ${other}, but an image can have only one overlay`,
       hint: 'Keep only one board.',
     },
     image.secureboot && {
       ...byRule('board-boot'),
-      message: `\`${name}\` asks for Secure Boot, and the images of ${overlay.name} are built without it`,
+      message: `\`${name}\` asks for Secure Boot, but the images of ${overlay.name} are built without it`,
       hint: 'Remove `image.secureboot`.',
     },
     platform !== 'metal' && {
       ...byRule('board-boot'),
-      message: `\`${name}\` has the platform ${platform}, and the images of ${overlay.name} are for metal`,
+      message: `\`${name}\` has the platform ${platform}, but the images of ${overlay.name} are for metal`,
       hint: 'Write `platform: metal`, or remove the board.',
     },
   ];

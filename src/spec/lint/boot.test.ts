@@ -22,11 +22,11 @@ test('a stick first in the boot order that does not stop an installed machine is
 
   const findings = await lintNode(`boot: { primary: usb }, ${removed}`);
   expect(places(findings)).toEqual(['warning boot-through-media 14:27']);
-  expect(findings[0]?.message).toContain('every reboot goes through it');
+  expect(findings[0]?.message).toContain('every reboot uses it');
   expect(findings[0]?.message).toContain('after the next upgrade it will boot a different Talos');
 
   const older = await lintNode(`boot: { primary: usb, media: { talos: v1.13.2 } }, ${removed}`);
-  expect(older[0]?.message).toContain('that is Talos v1.13.2, and v1.13.9 is on the disk');
+  expect(older[0]?.message).toContain('it boots Talos v1.13.2 although v1.13.9 is on the disk');
 
   expect(await lintNode('boot: { primary: usb }')).toEqual([]);
   expect(await lintNode(`boot: { primary: disk, backup: usb }, ${removed}`)).toEqual([]);

@@ -63,12 +63,12 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
   const skew =
     compareVersions(version, talos) === 0
       ? `after the next upgrade it will boot a different Talos version from the one on the disk`
-      : `that is Talos ${version}, and ${talos} is on the disk`;
+      : `it boots Talos ${version} although ${talos} is on the disk`;
   return [
     {
       key: 'primary',
       ...byRule('boot-through-media'),
-      message: `\`${name}\` boots by ${primary}, and its image is without ${HALT_ARGUMENT}: with the ${what} left first in the boot order every reboot goes through it, and ${skew}`,
+      message: `\`${name}\` boots by ${primary}, and its image lacks ${HALT_ARGUMENT}: while the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
       hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the firmware, take the ${what} out once Talos is installed, or leave the argument in.`,
     },
   ];
@@ -99,7 +99,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
     {
       key: 'persistent',
       ...byRule('boot-persistent-medium'),
-      message: `\`${name}\` is to boot from the network at every start (\`persistent\`), and ${primary === undefined ? '`boot.primary` is not set' : `its first boot is by ${primary}`}`,
+      message: `\`${name}\` is set to boot from the network at every start (\`persistent\`), but ${primary === undefined ? '`boot.primary` is not set' : `its first boot is by ${primary}`}`,
       hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or leave `persistent` out: an installed machine then boots its disk.',
     },
   ];
@@ -123,7 +123,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
       key: 'media',
       ...byRule('boot-media-older'),
       message: `\`${name}\` boots Talos ${media.talos} and is sent a config for ${talos}: a machine in maintenance validates the config with the version it booted, and rejects newer documents`,
-      hint: `Make the stick again with Talos ${minorOf(talos)} once; patch releases do not matter.`,
+      hint: `Recreate the boot media with Talos ${minorOf(talos)}; patch releases do not matter.`,
     },
   ];
 }
@@ -155,7 +155,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
     found.push({
       key: 'primary',
       ...byRule('boot-without-server'),
-      message: `\`${name}\` boots from the network, but the server is missing`,
+      message: `\`${name}\` boots from the network, but no boot server is set`,
       hint: 'Write `boot: {server: "http://…"}`, or pass the URL to `ichor export netboot --server`.',
     });
   return found;

@@ -57,7 +57,7 @@ function problemOf(name: string): Problem | undefined {
     return {
       severity: 'error',
       rule: 'cert-name',
-      message: `the certificate name ${JSON.stringify(name)} has letters that no certificate can hold: Talos makes no certificate, and its APIs do not start`,
+      message: `the certificate name ${JSON.stringify(name)} has characters that certificates do not allow: Talos cannot issue the certificate, and its APIs do not start`,
       hint: hint ?? 'Write the name in Punycode (xn--…).',
     };
   return {

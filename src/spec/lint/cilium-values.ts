@@ -61,14 +61,14 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   if (at(values, 'k8sServiceHostRef.name'))
     return [
       host !== '' &&
-        cannotWork('k8sServiceHostRef', 'is refused beside `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
+        cannotWork('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
     ];
   if (host === 'auto') return [];
   if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
     return kubernetes.kubeProxy
       ? []
-      : wrong('names no address that works without kube-proxy, so the agents cannot reach the API');
-  if (Number.isNaN(port)) return wrong('is missing beside `k8sServiceHost`', 'k8sServicePort');
+      : wrong('is not an address that works without kube-proxy, so the agents cannot reach the API');
+  if (Number.isNaN(port)) return wrong('is required with `k8sServiceHost`', 'k8sServicePort');
   if (['localhost', '127.0.0.1'].includes(host)) {
     const deaf = cluster.nodes.find((node) => {
       const { kubePrismPort, apiPort } = cluster.configOf(node)?.kubernetes ?? kubernetes;
@@ -76,7 +76,7 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
     });
     return deaf === undefined
       ? []
-      : wrong(`is ${port}, and the API does not answer at localhost:${port} on ${deaf.name}`, 'k8sServicePort');
+      : wrong(`is ${port}, but the API does not answer at localhost:${port} on ${deaf.name}`, 'k8sServicePort');
   }
   const planes = controlPlanes(cluster);
   const isVip = planes.some((node) => cluster.configOf(node)?.vips.includes(host));
@@ -137,7 +137,7 @@ function addresses(context: ValuesContext): Found {
       return [
         cannotWork(
           `${key}.enabled`,
-          `is true, and \`network.pods\` has no ${name} range, so the agents wait for one`,
+          `is true, but \`network.pods\` has no ${name} range, so the agents wait for one`,
           'Add the range, or remove the value.',
         ),
       ];
@@ -152,7 +152,7 @@ function addresses(context: ValuesContext): Found {
       ...(mode === 'kubernetes' ? [] : poolProblems(context, poolKey, ranges)),
       needsRange &&
         !ranges.some((range) => rangesOverlap(range, String(values[nativeKey]))) &&
-        cannotWork(nativeKey, 'must contain the pods with `routingMode: native`', `Write ${ranges[0]}.`),
+        cannotWork(nativeKey, 'must contain the pod range with `routingMode: native`', `Write ${ranges[0]}.`),
     ];
   });
 }

@@ -68,7 +68,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   // This failure was observed on Talos 1.14.0. Later releases may add a default, so they get only a warning.
   const severity = compareVersions(node.talos, '1.14.0') <= 0 ? 'error' : 'warning';
   const without = (kind: string, problem: Pick<Problem, 'severity' | 'message'>): Finding => {
-    const hint = `Do not delete ${kind}: its default is what a cluster without further settings needs.`;
+    const hint = `Do not delete ${kind}: a standard cluster needs its defaults.`;
     const finding = { ...problem, rule: 'api-server-access' as const, hint, node: node.name };
     const where = documentPosition(cluster, node, { kind }, [['kind']]);
     return where === undefined ? findingAt(cluster, finding, ['nodes', node.name]) : { ...finding, where };
@@ -84,7 +84,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
     const message = `${server} has no KubeAuthorizerConfig, and does not start without an authorizer`;
     findings.push(without('KubeAuthorizerConfig', { severity, message }));
   } else if (lacking.length > 0) {
-    const message = `${server} has no ${lacking.join(' and no ')} authorizer: ${lacking.includes('Node') ? 'kubelets' : 'controllers and service accounts'} are refused, unless another one allows them`;
+    const message = `${server} has no ${lacking.join(' and no ')} authorizer: ${lacking.includes('Node') ? 'kubelets' : 'controllers and service accounts'} are refused, unless another authorizer allows them`;
     findings.push(without('KubeAuthorizerConfig', { severity: 'warning', message }));
   }
   return findings;

@@ -43,7 +43,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (keys.includes('tpm') && !image.secureboot && image.installer === undefined)
     problems.push({
       severity: severityOf('tpm'),
-      message: `${subject} has a \`tpm\` key, and the image is not one for Secure Boot: Talos cannot seal the key without its signed PCR policy`,
+      message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image: Talos cannot seal the key without its signed PCR policy`,
       hint: 'Write `image: {secureboot: true}`, or use a `nodeID` or `kms` key.',
     });
   if (keys.includes('nodeID') && identity.uuid !== undefined && !isUuidFitForKey(identity.uuid))
@@ -57,7 +57,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
     problems.push({
       severity: 'warning',
       message: `${subject} opens only with its KMS, and the node's static network is stored on that volume: at boot the KMS must be reachable before that network is configured`,
-      hint: 'Keep a DHCP server on that network, or give the address by the kernel argument `ip=`.',
+      hint: 'Keep a DHCP server on that network, or set the address with the kernel argument `ip=`.',
     });
   return problems;
 }

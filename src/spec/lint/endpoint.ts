@@ -65,11 +65,11 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
     ...(hasPort
       ? {
           rule: 'endpoint-port' as const,
-          message: `\`endpoint\` has the port ${port}, and the API servers listen on ${listening}: no node would find one`,
+          message: `\`endpoint\` has the port ${port}, but the API servers listen on ${listening}: no node could reach them`,
         }
       : {
           rule: 'endpoint-without-port' as const,
-          message: `\`endpoint\` ${url} has no port: clients would use 443, the Kubernetes API listens on ${listening}`,
+          message: `\`endpoint\` ${url} has no port: clients would use 443, but the Kubernetes API listens on ${listening}`,
         }),
     hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}. In a running cluster a new URL invalidates the service account tokens of all pods; \`ichor plan\` then says how to keep the old issuer.`,
   } as const;
@@ -86,7 +86,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
   );
   const why =
     worker === undefined
-      ? 'nothing in this file answers there'
+      ? 'nothing in the cluster file has that address'
       : `that is the worker \`${worker.name}\`, which has no API server`;
   const hint =
     parseIp(host) === undefined
@@ -117,7 +117,7 @@ function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): reado
   if (used === undefined || normalizedEndpoint(used) === normalizedEndpoint(url)) return [];
   const problem = {
     ...byRule('endpoint-differs'),
-    message: `\`${node.name}\` uses the endpoint ${used}, and this file names ${url}, which Ichor and kubeconfigs use`,
+    message: `\`${node.name}\` uses the endpoint ${used}, but the cluster file has ${url}, which Ichor and kubeconfigs use`,
     hint: 'Set `endpoint` to the URL that all nodes should use, and remove the patch. Ignore this warning if the difference is intended.',
     node: node.name,
   } as const;

@@ -65,9 +65,9 @@ function problemOf(
     return {
       severity: isCertain ? 'error' : 'warning',
       rule: 'services-of-other-family',
-      message: `has an address of another family than the services ${list}: ${isCertain ? '' : 'unless the network supplies one, '}its kubelet would find no address for the node, and never start`,
+      message: `has no address in the IP family of the services ${list}: ${isCertain ? '' : 'unless the network supplies one, '}its kubelet would find no address for the node, and never start`,
       hint: wanted.includes('ipv4')
-        ? `For IPv6 alone write \`pods: ${IPV6_RANGES.pods}\` and \`services: ${IPV6_RANGES.services}\` under \`network\`; for both families two ranges of each.`
+        ? `For IPv6 only, write \`pods: ${IPV6_RANGES.pods}\` and \`services: ${IPV6_RANGES.services}\` under \`network\`. For dual-stack, list two ranges under each key.`
         : 'Use pod and service ranges in the nodes’ IP family. For dual-stack, list one range per family under each key.',
     };
   }
@@ -77,7 +77,7 @@ function problemOf(
   return {
     severity: mayCome ? 'warning' : 'error',
     rule: 'services-family-first',
-    message: `has an ${other} address${mayCome ? `, and an ${name} address only if the network brings one` : ' only'}, and the first range of services is ${name} (${list}): the API server never starts unless both are of the same family`,
+    message: `has an ${other} address${mayCome ? `, and an ${name} address only if the network supplies one` : ' only'}, but the first service range is ${name} (${list}): the API server never starts unless both are of the same family`,
     hint: `Write the ${other} ranges first, under \`pods\` and under \`services\`.`,
   };
 }

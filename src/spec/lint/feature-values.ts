@@ -13,7 +13,8 @@ const FIXED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'amd-gpu': { 'deviceConfig.spec.driver.enable': IN_IMAGE },
   longhorn: {
-    'defaultSettings.createDefaultDiskLabeledNodes': 'Longhorn would ignore the disks that Ichor names for each node',
+    'defaultSettings.createDefaultDiskLabeledNodes':
+      'Longhorn would ignore the disks that Ichor configures for each node',
     'defaultSettings.v2DataEngine': 'the nodes are prepared for `engine: v2`',
     'persistence.dataEngine': 'the nodes are prepared for `engine: v2`',
   },

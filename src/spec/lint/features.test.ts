@@ -131,7 +131,7 @@ test('parts in the cluster are said to be not installed, what is only on the nod
   expect(await warned(feature(''))).toEqual([]);
   expect(await warned('features: { gvisor: true }\n')).toEqual([]);
   expect(await warned('features: { spegel: true }\n')).toEqual([
-    expect.stringContaining('spegel needs more that is not installed'),
+    expect.stringContaining('spegel needs other components that are not installed'),
   ]);
 });
 

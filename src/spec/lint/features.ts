@@ -15,11 +15,11 @@ import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const featureRules: readonly LintRule[] = [
   { name: 'features and their options are in the catalogue', check: checkNames },
-  { name: 'features wait only for features that exist, and never in a circle', check: checkOrder },
+  { name: 'features wait only for features that exist, and never in a cycle', check: checkOrder },
   { name: 'each feature fits its nodes', check: checkNodes },
-  { name: 'what is said of an installation fits what is installed', check: checkInstalled },
+  { name: 'install options apply to the add-on', check: checkInstalled },
   { name: 'containerd’s configuration has one writer', check: checkContainerd },
-  { name: 'parts of containerd’s configuration are of its version', check: checkObsoleteCriTables },
+  { name: 'containerd config fragments match its version', check: checkObsoleteCriTables },
 ];
 
 /** Expiry reminders from the cluster's features. */
@@ -43,7 +43,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
           cluster,
           {
             ...byRule('unknown-feature'),
-            message: `the catalogue knows no feature \`${feature.name}\``,
+            message: `the catalogue has no feature \`${feature.name}\``,
             hint,
           },
           ['features', feature.name],
@@ -68,7 +68,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     const after = feature.options['after'];
     if (after === undefined) return [];
     if (hasDependencyCycle(cluster.features, feature)) {
-      const message = `feature \`${feature.name}\` waits for itself, by way of \`${String(after)}\``;
+      const message = `feature \`${feature.name}\` waits for itself through \`${String(after)}\``;
       return [featureFinding(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
@@ -81,7 +81,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
       ...cluster.nodes.flatMap(({ volumes }) => volumes.map(({ name }) => name)),
     ];
     const guess = nearest(String(after), known);
-    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume, nor is it a feature`;
+    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, which is not a feature, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume`;
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-order'),
@@ -131,7 +131,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-install'),
-        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, and ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
+        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, but ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
         hint: hasChart ? 'Remove `version`.' : 'Remove the unused keys, or name a chart: `chart: …`.',
         option: 'install',
       }),

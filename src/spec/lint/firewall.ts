@@ -13,8 +13,8 @@ import { cniPorts } from './cni-ports.ts';
 import { documentPosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const firewallRules: readonly ConfigRule[] = [
-  { name: 'the firewall leaves open what nodes need of each other', check: (cluster) => checkEach(cluster, checkNode) },
-  { name: 'the firewall lets answers in', check: (cluster) => checkEach(cluster, checkReturnTraffic) },
+  { name: 'the firewall allows the required traffic between nodes', check: (cluster) => checkEach(cluster, checkNode) },
+  { name: 'the firewall allows replies', check: (cluster) => checkEach(cluster, checkReturnTraffic) },
 ];
 
 function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonly Finding[] {
@@ -124,7 +124,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
       const where = documentPosition(cluster, node, { kind: 'NetworkRuleConfig', name }, [['portSelector']]);
       return {
         ...byRule('firewall-drops-answers'),
-        message: `the firewall rule ${name} of \`${node.name}\` covers the ports of its own connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} the answers of ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not name`,
+        message: `the firewall rule ${name} of \`${node.name}\` covers the source ports of outgoing connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} replies from ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not list`,
         hint: `Leave ${EPHEMERAL.low}-${EPHEMERAL.high} out of the rule, or block by default (NetworkDefaultActionConfig), which always allows replies.`,
         node: node.name,
         ...(where && { where }),

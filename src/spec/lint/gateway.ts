@@ -11,7 +11,7 @@ import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 export const gatewayRules: readonly ConfigRule[] = [
   { name: 'every node has a default route', check: checkGateway },
   {
-    name: 'gateways are in reach of their links',
+    name: 'gateways are reachable from their links',
     check: (cluster) => cluster.nodes.flatMap((node) => checkReach(cluster, node)),
   },
 ];
@@ -66,7 +66,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
       {
         ...byRule('no-default-route'),
         message: `${who} a static address and no gateway: without a default route a node reaches its own network only, so it cannot pull its installer and images from outside`,
-        hint: 'Write `network: {gateway: …}`, or `gateway` at the node. If all images come from your own network, you can ignore this.',
+        hint: 'Write `network: {gateway: …}`, or `gateway` on the node. If all images come from your own network, you can ignore this.',
         node: first.name,
       },
       ['nodes', first.name, 'address'],
@@ -105,7 +105,7 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
         return {
           severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',
           rule: 'gateway-out-of-reach',
-          message: `the gateway ${gateway} of \`${node.name}\` is in no network of its link ${describeSelector(link.selector)} (${link.addresses.join(', ')}): ${effect}`,
+          message: `the gateway ${gateway} of \`${node.name}\` is outside the networks of its link ${describeSelector(link.selector)} (${link.addresses.join(', ')}): ${effect}`,
           hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before this route.',
           node: node.name,
           ...(where && { where }),

@@ -22,18 +22,18 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const isPublished = wants.manifests === undefined;
   if (flux !== undefined && isPublished && domain !== 'cluster.local')
     warn(
-      `Flux' published manifest names its services under cluster.local, and this cluster's domain is ${domain}: no controller can fetch a source`,
-      `Write \`flux install --export --cluster-domain ${domain}\` into a file, and name it in \`gitops.flux.manifests\`.`,
+      `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
+      `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
     );
   if (/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(flux?.revision ?? ''))
     warn(
-      `Flux takes \`revision\` as the name of a branch, and ${flux?.revision} is not a branch`,
+      `Flux treats \`revision\` as a branch name, but ${flux?.revision} is not a branch`,
       'Name a branch, such as main.',
     );
   if (kubernetes?.coreDns === false)
     warn(
       `CoreDNS is switched off, and ${tool} needs the cluster's DNS before it can install anything from Git`,
-      'Leave CoreDNS on, or bring your own by an inline manifest.',
+      'Leave CoreDNS on, or install your own DNS with an inline manifest.',
     );
   const values = argocd?.values ?? {};
   if (!isPublished || JSON.stringify(values).includes('"tolerations"')) return findings;
@@ -47,7 +47,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && open < replicas)
     warn(
-      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${open} of the nodes take pods: the others stay Pending`,
+      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${open} of the nodes can run them: the others stay Pending`,
       'Leave `redis-ha` off, or add nodes.',
     );
   return findings;

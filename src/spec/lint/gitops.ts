@@ -19,7 +19,7 @@ export const gitOpsRules: readonly LintRule[] = [
 function checkTools(cluster: Cluster): readonly Finding[] {
   const { argocd, flux } = gitOpsOf(cluster);
   if (argocd === undefined || flux === undefined) return [];
-  const message = '`gitops` names both Argo CD and Flux, and Ichor installs only one tool';
+  const message = '`gitops` lists both Argo CD and Flux, but Ichor installs only one tool';
   const hint = 'Keep only one tool under `gitops`. That tool can install the other from Git.';
   return [findingAt(cluster, { ...byRule('gitops-tools'), message, hint }, ['gitops'])];
 }
@@ -41,7 +41,7 @@ function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   if (argocd?.manifests === undefined) return [];
   const key = argocd.values === undefined ? Object.keys(argocd.mirror ?? {})[0] : 'values';
   if (key === undefined) return [];
-  const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the chart of Argo CD, and \`manifests\` are installed in its place`;
+  const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the Argo CD chart, but \`manifests\` are installed instead`;
   const hint = 'Remove either `manifests` or the chart settings. To customise manifests, edit them directly.';
   return [findingAt(cluster, { ...byRule('gitops-values'), message, hint }, ['gitops', 'argocd', key])];
 }
@@ -50,7 +50,7 @@ function checkFluxVersion(cluster: Cluster): readonly Finding[] {
   const { flux } = gitOpsOf(cluster);
   if (flux === undefined || flux.version !== undefined || flux.manifests !== undefined) return [];
   if (isAtLeastMinor(cluster.kubernetes, FLUX_OLDEST_KUBERNETES)) return [];
-  const message = `the newest Flux needs Kubernetes ${FLUX_OLDEST_KUBERNETES} or later, and this cluster has ${cluster.kubernetes}`;
+  const message = `the newest Flux needs Kubernetes ${FLUX_OLDEST_KUBERNETES} or later, but this cluster has ${cluster.kubernetes}`;
   const fitting = OLDER_FLUX.find(({ kubernetes }) => isAtLeastMinor(cluster.kubernetes, kubernetes));
   const hint =
     fitting === undefined
@@ -72,7 +72,7 @@ function fluxAddress(repo: string): Problem {
   const [, host, path] = /^([\w.-]+@[\w.-]+):\/?([\w.~/-]+)$/.exec(repo) ?? [];
   return {
     ...byRule('flux-repository'),
-    message: 'Flux takes only a `repo` that begins with https://, http:// or ssh://',
+    message: 'Flux accepts only a `repo` that begins with https://, http:// or ssh://',
     hint: `Write \`repo: ${host === undefined ? 'https://HOST/PATH' : `ssh://${host}/${path ?? ''}`}\`.`,
   };
 }
@@ -90,13 +90,13 @@ function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): read
       ...(sshKey === undefined
         ? [
             lacks(
-              'Flux fetches by SSH only with a key',
-              'Write `credentials: {sshKey: {file: …}}`, or name the https:// address.',
+              'Flux needs a key to fetch over SSH',
+              'Write `credentials: {sshKey: {file: …}}`, or use the https:// address.',
             ),
           ]
         : []),
       ...(knownHosts === undefined
-        ? [lacks('Flux knows no SSH host key by itself, not even GitHub’s', KNOWN_HOSTS)]
+        ? [lacks('Flux has no built-in SSH host keys, not even GitHub’s', KNOWN_HOSTS)]
         : []),
     ];
   if (password !== undefined && username === undefined && !/^\w+:\/\/[^/]+@/.test(repo))
@@ -107,10 +107,7 @@ function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): read
       ),
     ];
   if (sshKey === undefined) return [];
-  const unused = lacks(
-    'Flux does not use `sshKey` with an HTTP address',
-    'Name the ssh:// address, or leave the key out.',
-  );
+  const unused = lacks('Flux does not use `sshKey` with an HTTP address', 'Use the ssh:// address, or remove the key.');
   return [{ ...unused, severity: 'warning' }];
 }
 
@@ -129,7 +126,7 @@ function checkArgoCdHost(cluster: Cluster): readonly Finding[] {
     return credentials.knownHosts === undefined
       ? []
       : warn(
-          '`knownHosts` reaches Argo CD only through its chart, and `manifests` are installed in its place',
+          '`knownHosts` reaches Argo CD only through its chart, but `manifests` are installed instead',
           `Make sure that the ConfigMap argocd-ssh-known-hosts-cm in your manifests has the key of ${host}.`,
         );
   const isKnown = credentials.knownHosts !== undefined || valueAt(values, 'configs', 'ssh') !== undefined;

@@ -62,12 +62,12 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       .map((name) =>
         at({
           ...byRule('extension-pin'),
-          message: `\`${name}\` is not a pin of an extension`,
+          message: `\`${name}\` is not a valid extension pin`,
           hint: 'Write NAME@sha256: and the 64 hexadecimal digits of the digest.',
         }),
       );
   if (digests === undefined) return [];
-  const message = `the digest of ${Object.keys(digests).join(', ')} is not verified: \`${node.name}\` has an installer of its own`;
+  const message = `the digest of ${Object.keys(digests).join(', ')} is not verified: \`${node.name}\` uses a custom installer`;
   const hint = 'Pin that installer instead: `installer: IMAGE:TAG@sha256:…`.';
   return [at({ ...byRule('extension-pin-unverified'), message, hint })];
 }
@@ -115,7 +115,7 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
         severity: 'error',
         rule: 'guest-agent',
         message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it: its service waits forever, and the boot does not finish`,
-        hint: 'Write `proxmox: {agent: true}`, or take the extension out.',
+        hint: 'Write `proxmox: {agent: true}`, or remove the extension.',
       } as const);
   return [nodeFinding(cluster, node, finding, [['proxmox', 'agent']])];
 }
@@ -191,7 +191,7 @@ function checkArguments(cluster: LintedCluster, node: NodeSpec): readonly Findin
 function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return profilesOf(node).flatMap(({ name, since, source }) => {
     if (since === undefined || isAtLeastMinor(node.talos, since)) return [];
-    const message = `hardware \`${name}\` needs Talos ${since} or later, and \`${node.name}\` is to run ${node.talos}`;
+    const message = `hardware \`${name}\` needs Talos ${since} or later, but \`${node.name}\` is set to ${node.talos}`;
     return [
       nodeFinding(
         cluster,

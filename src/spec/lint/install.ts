@@ -22,7 +22,7 @@ import { lacksNvme } from './virtual-machine.ts';
 
 export const installConfigRules: readonly ConfigRule[] = [
   {
-    name: 'every machine has a disk to install to that it can find again',
+    name: 'every machine has a stable install disk selector',
     check: (cluster) => cluster.nodes.flatMap((node) => checkDisk(cluster, node)),
   },
   {
@@ -105,8 +105,8 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
   if (link !== undefined) {
     return {
       ...byRule('install-disk-by-label'),
-      message: `\`${node.name}\` finds its install disk by what is on it (${link}): the install itself wipes that, and the next one finds no disk`,
-      hint: 'Choose the disk by serial, WWID or another fact of the hardware.',
+      message: `\`${node.name}\` selects its install disk by its contents (${link}): installing wipes them, so the next install finds no disk`,
+      hint: 'Choose the disk by serial, WWID or another hardware property.',
     };
   }
   const never = neverMatches(choice);
@@ -122,7 +122,7 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
     return {
       ...byRule('board-boot'),
       message: `\`${node.name}\` would install to an NVMe disk, and the official overlay of the Raspberry Pi 5 is reported not to boot from one`,
-      hint: 'Install to the SD card and put `volumes.EPHEMERAL` on the NVMe disk, or name a community build as `image.installer`.',
+      hint: 'Install to the SD card and put `volumes.EPHEMERAL` on the NVMe disk, or set `image.installer` to a community build.',
     };
   if (lacksNvme(cluster, node) && isNvmeOnly(choice))
     return {
@@ -164,7 +164,7 @@ function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: P
   if (host?.hasInstallArguments === false) return [];
   const isForGrub = host?.usesImageArguments === false;
   const message = isForGrub
-    ? 'kernel arguments in `machine.install.extraKernelArgs` reach machines with GRUB only: one that was installed with UEFI boots with the command line of the image'
+    ? 'kernel arguments in `machine.install.extraKernelArgs` apply only with GRUB: a machine installed with UEFI boots with the command line of the image'
     : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;
   return [
     {

@@ -7,7 +7,7 @@ import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from
 
 export const installerRules: readonly ConfigRule[] = [
   {
-    name: 'the installer has the tag of the Talos version, and is one for the platform',
+    name: 'the installer has the tag of the Talos version, and matches the platform',
     check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
   },
 ];
@@ -46,7 +46,7 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
 function installerAlternative(image: string): string {
   const id = /\/([0-9a-f]{64}):/.exec(image)?.[1];
   return id === undefined
-    ? 'leave the installer out: it then follows from `talos`, `hardware` and `image`'
+    ? 'omit the installer: it is then derived from `talos`, `hardware` and `image`'
     : `write \`image: { schematic: ${id} }\` in place of the installer: it keeps the extensions and follows \`talos\``;
 }
 
@@ -62,7 +62,7 @@ function platformProblem(node: NodeSpec, image: string): Problem | undefined {
   return {
     severity: node.hasUnmanagedLinks === true && node.platform !== 'metal' ? 'error' : 'warning',
     rule: 'platform-mismatch',
-    message: `\`${node.name}\` is on platform ${node.platform}, and its installer is for ${platform}: after the install it runs as ${platform}, and gets no address or name from ${node.platform}`,
+    message: `\`${node.name}\` is on platform ${node.platform}, but its installer is for ${platform}: after the install it runs as ${platform}, and gets no address or name from ${node.platform}`,
     hint: `If the machine is on ${platform}, write \`platform: ${platform}\`. If not, use a ${node.platform}-installer.`,
   };
 }

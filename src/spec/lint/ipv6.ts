@@ -70,8 +70,8 @@ function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
           ['machine', 'time', 'servers'],
           ['ntp', 'servers'],
         ],
-        message: `${subject}, and cannot reach its time servers ${timeservers.join(', ')}: etcd and the kubelet wait for the time`,
-        hint: 'Name a time server that has IPv6.',
+        message: `${subject}, and cannot reach its time servers ${timeservers.join(', ')}: etcd and the kubelet wait for time sync`,
+        hint: 'Use a time server that has IPv6.',
       },
     !registries.mirrors.some(({ registry }) => registry === 'ghcr.io' || registry === '*') && {
       ...byRule('ipv6-only-registry'),
@@ -116,7 +116,7 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
         ...common,
         // A missing IPv6 address is only a notice, because many routers advertise an IPv6 prefix.
         severity: own.has(true) ? 'warning' : 'notice',
-        message: `the cluster is dual-stack, and \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both to reach other nodes`,
+        message: `the cluster is dual-stack, but \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both to reach other nodes`,
         hint: 'Add the address and a default route under `links`.',
       },
   ];

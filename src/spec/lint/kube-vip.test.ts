@@ -47,7 +47,7 @@ test('a tailnet beside it does not let the VIP in again', async () => {
 // @proves S2-39
 test.each([
   ['a link of a tailnet', withFeature('{ link: tailscale0 }'), /tailscale0, a tunnel without layer 2/],
-  ['one control plane alone', withFeature('{ nodes: [cp-1] }'), /`cp-2`, `cp-3` would not know/],
+  ['one control plane alone', withFeature('{ nodes: [cp-1] }'), /`cp-2`, `cp-3` could mistake the VIP/],
   ['no address', withFeature('true', spoiled(['  vip: 10.0.4.100\n', ''])), /no `network.vip`/],
   ['no subnet', withFeature('true', spoiled(['  subnet: 10.0.4.0/24\n', ''])), /no `network.subnet`/],
 ])('kube-vip with %s is refused', async (_, text, message) => {

@@ -16,7 +16,7 @@ import {
 } from './rule.ts';
 
 export const kubeVipRules: readonly LintRule[] = [
-  { name: 'kube-vip has an address, and every control plane', check: checkFeature },
+  { name: 'kube-vip has an address and runs on every control plane', check: checkFeature },
 ];
 
 export const kubeVipConfigRules: readonly ConfigRule[] = [
@@ -41,7 +41,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
         `kube-vip has no address to announce: the file has no \`network.${vip === undefined ? 'vip' : 'subnet'}\``,
         vip === undefined
           ? 'Write `network: {vip: 10.0.4.100}`, a free address of the control planes’ network.'
-          : 'Write the network of the nodes as `network.subnet`: kubelet and etcd are bound to it, so that neither takes the VIP for its node’s address.',
+          : 'Write the network of the nodes as `network.subnet`: kubelet and etcd are bound to it, so that neither mistakes the VIP for its node’s address.',
       ),
     ];
   const others = controlPlanes(cluster).filter(({ name }) => feature?.nodes.includes(name) !== true);
@@ -51,8 +51,8 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
       ? []
       : [
           problem(
-            `kube-vip runs on every control plane, and ${others.map(({ name }) => `\`${name}\``).join(', ')} would not know that the VIP is not its own address`,
-            'Leave `nodes` out, or name all control planes.',
+            `kube-vip runs on every control plane, and ${others.map(({ name }) => `\`${name}\``).join(', ')} could mistake the VIP for a node address`,
+            'Omit `nodes`, or list all control planes.',
             'nodes',
           ),
         ]),
@@ -76,8 +76,8 @@ function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
     if (cluster.configOf(node)?.vips.map(canonicalIp).includes(vip) !== true) return [];
     const problem = {
       ...byRule('vip-both'),
-      message: `the config of \`${node.name}\` has ${vip} as a VIP of Talos, and kube-vip announces it too: two nodes would answer at one address`,
-      hint: 'Leave out the `vip` of that link or the Layer2VIPConfig; or leave out the feature `kube-vip`.',
+      message: `the config of \`${node.name}\` has ${vip} as a Talos VIP, and kube-vip announces it too: two nodes would answer at one address`,
+      hint: 'Remove the `vip` of that link or the Layer2VIPConfig, or remove the feature `kube-vip`.',
       node: node.name,
     } as const;
     const config = [['Layer2VIPConfig'], ['link'], ['machine', 'network', 'interfaces']];
@@ -114,7 +114,7 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     if (open.length === 0) return [];
     const problem = {
       ...byRule('kube-vip'),
-      message: `\`${node.name}\` would take the VIP ${vip} for its own address while kube-vip has it there: ${open.join(' and ')} ${plural(open.length, 'lets', 'let')} it in`,
+      message: `\`${node.name}\` would mistake the VIP ${vip} for its own address while it holds the VIP: ${open.join(' and ')} ${plural(open.length, 'does', 'do')} not exclude it`,
       hint: `Write "!${vip}" as the last entry of each subnet list: Talos does not know that kube-vip shares this address.`,
       node: node.name,
     } as const;

@@ -7,7 +7,7 @@ import type { NodeSpec } from '../model.ts';
 import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const kubernetesImageRule: ConfigRule = {
-  name: 'pinned images of Kubernetes have a tag that Talos takes',
+  name: 'pinned images of Kubernetes have a tag that Talos accepts',
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 
@@ -74,7 +74,7 @@ function problemOf(node: NodeSpec, whose: string, image: string): Problem | unde
   if (compareVersions(version, node.kubernetes) === 0) return undefined;
   return {
     ...byRule('kubernetes-image-differs'),
-    message: `the image of ${whose} is v${tag}, and \`kubernetes\` says ${node.kubernetes}: the image is what runs`,
+    message: `the image of ${whose} is v${tag}, but \`kubernetes\` is ${node.kubernetes}: the image takes precedence`,
     hint,
   };
 }

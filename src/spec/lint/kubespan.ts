@@ -37,7 +37,7 @@ function peerWarnings(
   return [
     outside !== undefined && {
       rule: 'kubespan-partial',
-      message: `\`${name}\` has KubeSpan and \`${outside.name}\` has not: their traffic is not encrypted, and needs a direct route`,
+      message: `\`${name}\` has KubeSpan but \`${outside.name}\` does not: their traffic is not encrypted, and needs a direct route`,
       hint: 'Set `network.kubeSpan: true`, and remove the patch.',
     },
     discovery &&
@@ -50,7 +50,7 @@ function peerWarnings(
       filters.every((filter) => filter.startsWith('!')) &&
       !mesh.hasExtraEndpoints && {
         rule: 'kubespan-endpoints',
-        message: `KubeSpan's \`filters.endpoints\` of \`${name}\` only exclude, so the node offers its peers no endpoint`,
+        message: `KubeSpan's \`filters.endpoints\` of \`${name}\` has only exclusions, so the node offers its peers no endpoint`,
         hint: 'Begin the list with 0.0.0.0/0 and ::/0.',
       },
   ];
@@ -95,7 +95,7 @@ function cniWarnings({ network: { cni } }: ConfiguredCluster, { mesh }: Effectiv
     product === 'cilium' &&
       valueAt(values, 'encryption', 'enabled') === true && {
         rule: 'kubespan-cni',
-        message: 'both Cilium and KubeSpan encrypt the traffic between nodes, and each takes a part of the MTU',
+        message: 'both Cilium and KubeSpan encrypt the traffic between nodes, and each reduces the usable MTU',
         hint: 'Turn off either Cilium’s encryption or KubeSpan.',
       },
   ];

@@ -8,7 +8,7 @@ import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
 
 export const machineFileRules: readonly ConfigRule[] = [
   { name: 'no path is repeated in machine.files', check: (cluster) => onEachNode(cluster, checkDuplicatePaths) },
-  { name: 'files are ones that Talos writes', check: (cluster) => onEachNode(cluster, checkWritable) },
+  { name: 'Talos can write every file', check: (cluster) => onEachNode(cluster, checkWritable) },
 ];
 
 interface MachineFile {
@@ -85,10 +85,10 @@ function checkWritable(node: NodeSpec, files: readonly MachineFile[]): readonly 
 
 function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
   if (typeof op === 'string' && OPERATIONS.includes(op)) return undefined;
-  const what = op === undefined ? 'names no `op`' : `has the \`op\` ${JSON.stringify(op)}`;
+  const what = op === undefined ? 'has no `op`' : `has the \`op\` ${JSON.stringify(op)}`;
   return {
     ...byRule('file-operation'),
-    message: `the file ${path} of \`${node.name}\` ${what}: Talos knows ${OPERATIONS.join(', ')}, and with anything else the boot fails, again and again`,
+    message: `the file ${path} of \`${node.name}\` ${what}: Talos supports ${OPERATIONS.join(', ')}, and anything else makes every boot fail`,
     hint: 'Write `op: create`.',
   };
 }
@@ -98,7 +98,7 @@ function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undef
   if (op !== 'create' || isTaken) return undefined;
   return {
     ...byRule('file-outside-var'),
-    message: `the file ${path} of \`${node.name}\` cannot be created: Talos makes new files under /var only, and its boot fails, again and again`,
+    message: `the file ${path} of \`${node.name}\` cannot be created: Talos creates new files only under /var, so every boot fails`,
     hint: 'Put the file under /var, or use `op: overwrite` to replace an existing Talos file.',
   };
 }

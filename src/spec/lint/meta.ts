@@ -12,7 +12,7 @@ import type { NodeSpec } from '../model.ts';
 import { findingAt, type LintRule, type Problem } from './rule.ts';
 
 export const metaRule: LintRule = {
-  name: 'Talos reads the META values of the boot media as they are meant',
+  name: 'Talos reads the META values of the boot media as intended',
   check: (cluster) =>
     cluster.nodes.flatMap((node) => {
       const path = ['nodes', node.name, 'image'];

@@ -138,8 +138,8 @@ function checkWorkerVips(cluster: LintedCluster, node: NodeSpec, config: Effecti
   const problem = (what: string, isRefused: boolean): Omit<Finding, 'where' | 'frame'> => ({
     severity: isRefused ? 'error' : 'warning',
     rule: 'vip-on-worker',
-    message: `${what} is on the worker \`${node.name}\`: ${isRefused ? 'Talos refuses it there' : 'etcd elects the owner of a VIP, which runs only on control planes, so it has no effect'}`,
-    hint: 'A VIP of the control planes is `network.vip`; services get addresses by the CNI or a load balancer in the cluster.',
+    message: `${what} is on the worker \`${node.name}\`: ${isRefused ? 'Talos refuses it there' : 'it has no effect, because a VIP’s owner is elected through etcd, which runs only on control planes'}`,
+    hint: 'Use `network.vip` for a control plane VIP. Services get addresses from the CNI or a load balancer in the cluster.',
     node: node.name,
   });
   const isDocument = isAtLeastMinor(node.talos, '1.12');
@@ -197,7 +197,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
       ];
     }
     if (!/^(eth|en|wl|ww)/.test(name)) return [];
-    const message = `link ${name} of \`${node.name}\` is chosen by its name: another card or disk in the machine renames it, and the node comes up without an address`;
+    const message = `link ${name} of \`${node.name}\` is chosen by its name: adding a card or disk can rename it, and the node comes up without an address`;
     return [
       atLink(cluster, node, link, {
         ...byRule('link-pinned-by-name'),
@@ -273,7 +273,7 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonl
         if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
         const who = path.includes('etcd') ? 'etcd' : 'the kubelet';
         const where = document.place(path);
-        const message = `${who} of \`${node.name}\` is to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
+        const message = `${who} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
         found.push({
           // Such clusters work, but only while the tailnet is up.
           ...byRule('depends-on-extension'),
@@ -292,8 +292,8 @@ function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: 
   if (node.role !== 'controlplane' || nameservers[0] !== MAGIC_DNS) return [];
   const isAlone = nameservers.every((server) => server === MAGIC_DNS);
   const message = isAlone
-    ? `\`${node.name}\` asks ${MAGIC_DNS} (MagicDNS) alone: until the tailnet is up it resolves nothing, not even where its installer is`
-    : `\`${node.name}\` asks ${MAGIC_DNS} (MagicDNS) first: until the tailnet is up each name waits for the next resolver`;
+    ? `\`${node.name}\` queries only ${MAGIC_DNS} (MagicDNS): until the tailnet is up it resolves nothing, not even its installer's registry`
+    : `\`${node.name}\` queries ${MAGIC_DNS} (MagicDNS) first: until the tailnet is up, every lookup waits before it falls back to the next resolver`;
   return [
     findingIn(
       cluster,
@@ -301,7 +301,7 @@ function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: 
         severity: isAlone ? 'error' : 'warning',
         rule: 'magic-dns-first',
         message,
-        hint: 'Put resolvers of the LAN or public ones first.',
+        hint: 'Put LAN or public resolvers first.',
         node: node.name,
       },
       {

@@ -9,7 +9,7 @@ import type { Path } from '../tree.ts';
 import { findingAt, type LintRule } from './rule.ts';
 
 export const noEffectRule: LintRule = {
-  name: 'no key is left without an effect by another',
+  name: 'no key makes another key ineffective',
   check: (cluster) => [
     ...cluster.nodes.flatMap((node) =>
       noEffectFindings(cluster, ['nodes', node.name], ineffectiveKeys(cluster, node), node.name),

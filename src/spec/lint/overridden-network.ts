@@ -49,7 +49,7 @@ function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonl
 
 function overriddenAt(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
   const where = linkSourcePosition(cluster, node, link);
-  const hint = 'Write the same value into the patch, or take the link out of the patches.';
+  const hint = 'Write the same value into the patch, or remove the link from the patches.';
   return { ...byRule('overridden-by-patch'), hint, node: node.name, ...(where && { where }) };
 }
 

@@ -1,4 +1,5 @@
 /** Checks the node, pod and service ranges: no overlaps, no host bits, and suitable sizes. */
+import { counted } from '../../base/plural.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
@@ -17,11 +18,11 @@ import {
 } from './rule.ts';
 
 export const rangeRules: readonly ConfigRule[] = [
-  { name: 'no node has an address of the pods or services', check: checkAddresses },
+  { name: 'no node has an address in the pod or service range', check: checkAddresses },
   { name: 'node, pod and service ranges do not overlap', check: checkOverlaps },
   { name: 'networks have no host bits', check: checkHostBits },
   { name: 'pods and services have the same number of ranges, one for each family', check: checkFamilies },
-  { name: 'the API server takes the range of the services', check: checkServiceSize },
+  { name: 'the API server accepts the service range', check: checkServiceSize },
   { name: 'the pod range has room for every node', check: checkPodRangeCapacity },
 ];
 
@@ -112,7 +113,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
           ? `the ${what} ${cidr} lies in ${name}: Talos never uses such an address as a node IP, so no kubelet starts`
-          : `the ${what} ${cidr} and ${name} overlap: machines of your network with an address in both are not reached from the nodes, because the packets stay in the cluster`;
+          : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines of your network with an address in both, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
           severity: isWhole ? 'error' : 'warning',
@@ -145,7 +146,9 @@ function overlapHint(cluster: ConfiguredCluster, network: string, range: string)
   const { subnet } = cluster.network;
   const lan = parseCidr(subnet ?? '');
   const isWider = lan !== undefined && network !== subnet && lan.prefix > (parseCidr(network)?.prefix ?? 0);
-  const prefix = isWider ? `If your network is ${subnet}, write the address with /${lan.prefix}. Else keep` : 'Keep';
+  const prefix = isWider
+    ? `If your network is ${subnet}, write the address with /${lan.prefix}. Otherwise keep`
+    : 'Keep';
   return `${prefix} machines and DHCP leases out of ${range}.`;
 }
 
@@ -208,7 +211,7 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
   }
   if (pods.length !== services.length) {
     const isRefused = isAtLeastMinor(plane.talos, '1.14');
-    const message = `there are ${pods.length} pod ranges and ${services.length} service ranges${isRefused ? `, and Talos ${plane.talos} requires the same number of each` : ': only pods or only services have both families. Talos 1.14 refuses that'}`;
+    const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ': only pods or only services have both families. Talos 1.14 refuses that'}`;
     const problem = { severity: isRefused ? 'error' : 'warning', rule: 'ranges-unequal', message } as const;
     found.push(findingIn(cluster, problem, rangeOrigin(plane, pods.length > services.length ? 'pods' : 'services')));
   }
@@ -241,8 +244,8 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
       ];
     }
     const limit = width - (isWide ? SERVICE_BITS.most : SERVICE_BITS.least);
-    const message = `the service range ${cidr} is too ${isWide ? 'large' : 'small'}: the API server takes ${isWide ? 'at most' : 'at least'} a /${limit}, and never starts with this one`;
-    const hint = `Write for instance ${networkOf({ ip: range.ip, prefix: isWide ? limit : limit - 4 })}.`;
+    const message = `the service range ${cidr} is too ${isWide ? 'large' : 'small'}: the API server ${isWide ? 'accepts at most' : 'needs at least'} a /${limit}, and never starts with this one`;
+    const hint = `For example, write ${networkOf({ ip: range.ip, prefix: isWide ? limit : limit - 4 })}.`;
     const problem = { severity: 'error', rule: 'service-range-size', message, hint } as const;
     return [findingIn(cluster, problem, rangeOrigin(ranges.plane, 'services'))];
   });
@@ -269,10 +272,10 @@ function checkPodRangeCapacity(cluster: ConfiguredCluster): readonly Finding[] {
     const isWide = family === 'ipv6' && bits > MAX_NODE_MASK_BITS;
     if (room >= cluster.nodes.length && !isWide) return [];
     const message = isWide
-      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager takes at most ${MAX_NODE_MASK_BITS} bits between the two, and never starts`
-      : `the pod range ${cidr} has room for ${room} nodes of a /${mask} each, and there are ${cluster.nodes.length}: the others would get none, and never be Ready with a CNI that uses it`;
+      ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager allows at most ${MAX_NODE_MASK_BITS} bits between the two prefixes, and never starts`
+      : `the pod range ${cidr} has room for ${counted(room, 'node')} at a /${mask} per node, but the cluster has ${cluster.nodes.length}: the rest would get no pod subnet, and never be Ready with a CNI that needs one`;
     const hint = isWide
-      ? `Write for instance ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
+      ? `For example, write ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
       : 'Use a larger pod range, or give each node a smaller subnet with the controller manager’s `node-cidr-mask-size`.';
     // A CNI with its own IPAM ignores the pod CIDR that Kubernetes assigns to a node.
     const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';

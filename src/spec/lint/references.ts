@@ -90,14 +90,14 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
     if (lookup.kind === 'unknown') {
       const hint =
         lookup.nearest === undefined
-          ? 'Extensions that no profile brings belong under `image: {extensions: […]}`.'
+          ? 'Extensions that no hardware profile includes belong under `image: {extensions: […]}`.'
           : `Did you mean \`${lookup.nearest}\`?`;
       return [
         findingAt(
           cluster,
           {
             ...byRule('unknown-hardware'),
-            message: `the catalogue knows no hardware \`${name}\``,
+            message: `the catalogue has no hardware \`${name}\``,
             hint,
             node: node.name,
           },
@@ -126,7 +126,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
           cluster,
           {
             ...byRule('hardware-on-vm'),
-            message: `\`${node.name}\` is a virtual machine: ${title} is the host's, not the guest's`,
+            message: `\`${node.name}\` is a virtual machine: ${title} belongs to the host, not the guest`,
             node: node.name,
           },
           ...paths,

@@ -79,7 +79,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
   const hint =
     'Use a key of your own domain, or set the label with kubectl once the node has joined. Otherwise the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
   const say = (label: string): string =>
-    `a worker may not give itself the label ${label}: Kubernetes refuses it, and with it all that Talos writes to the Node of \`${node.name}\`, labels, annotations and the cordon`;
+    `a worker may not give itself the label ${label}: Kubernetes then rejects every update that Talos makes to the Node of \`${node.name}\` (labels, annotations and the cordon)`;
   // Labels that a later patch deletes do not reach the node.
   const labels = cluster.configOf(node)?.kubernetes.nodeLabels ?? {};
   return Object.keys(labels)

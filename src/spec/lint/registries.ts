@@ -46,7 +46,7 @@ function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem
   return mirrors.flatMap(({ registry }) => {
     const right = HUB_NAMES.includes(hostOf(registry)) ? 'docker.io' : hostOf(registry);
     if (registry === '*' || registry === right) return [];
-    const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks for one by the registry that an image names, \`${right}\``;
+    const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks up mirrors by the registry in the image name, \`${right}\``;
     return [unmatched(registry, message, right)];
   });
 }
@@ -60,7 +60,7 @@ function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly Nam
     const other = asked.includes(name) ? undefined : asked.find((one) => one.split(':')[0] === host.split(':')[0]);
     const right = isHub && !asked.includes(host) ? HUB : (other ?? host);
     if (name === '*' || name === right) return [];
-    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that is asked, \`${right}\``;
+    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that Talos connects to, \`${right}\``;
     return [unmatched(name, message, right)];
   });
 }
@@ -76,7 +76,7 @@ function plainProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedPro
       name,
       ...byRule('registry-tls-over-http'),
       message: `the registry ${name} is reached over http:// and has TLS settings: Talos refuses that, and pulls no image from it`,
-      hint: 'Take the TLS settings out, or write https:// in the mirror.',
+      hint: 'Remove the TLS settings, or write https:// in the mirror.',
     }));
 }
 

@@ -54,7 +54,7 @@ export function otherAddressProblem(
   ];
   return {
     ...byRule('other-node-address'),
-    message: `\`${node.name}\` has the address ${own}, but ${uses.map(({ what }) => what).join(' and ')}: Talos takes the lowest address of a node`,
+    message: `\`${node.name}\` has the address ${own}, but ${uses.map(({ what }) => what).join(' and ')}: Talos uses the lowest address of a node`,
     hint: `Set ${uses.map(({ key }) => key).join(' and ')} by patch, to subnets that contain only the intended address.`,
     node: node.name,
   };

@@ -35,7 +35,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (open.length === 0) return [];
   const problem = {
     ...byRule('depends-on-extension'),
-    message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos takes the lowest one, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
+    message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
     hint: `Use \`features: {${name}: …}\`, which keeps etcd and the kubelet on the LAN, or set machine.kubelet.nodeIP.validSubnets${open.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
     node: node.name,
   } as const;

@@ -8,7 +8,7 @@ import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 export const topologyRules: readonly LintRule[] = [
   { name: 'there is an odd number of control planes', check: checkCount },
   { name: 'the canary is a node of the file', check: checkCanary },
-  { name: 'waves have nodes of the file', check: checkWaves },
+  { name: 'waves list nodes that exist', check: checkWaves },
   {
     name: 'every machine has an identity',
     check: (cluster) => cluster.nodes.flatMap((node) => checkIdentity(cluster, node)),
@@ -71,7 +71,7 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
   const message =
     node.address.kind === 'dhcp' && node.dnsName === undefined
-      ? `node \`${node.name}\` cannot be found by itself: its address comes from DHCP, and it has neither mac, uuid, serial nor a VM id. A running one is reached by \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
+      ? `node \`${node.name}\` cannot be found automatically: its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
       : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
   return [
     findingAt(

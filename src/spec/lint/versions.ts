@@ -19,7 +19,7 @@ export const versionRules: readonly LintRule[] = [
 ];
 
 export const releaseRules: readonly ConfigRule[] = [
-  { name: 'no setting meets a known defect of its Talos release', check: checkIsolation },
+  { name: 'no setting triggers a known defect of its Talos release', check: checkIsolation },
 ];
 
 function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {

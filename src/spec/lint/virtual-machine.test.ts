@@ -78,7 +78,7 @@ test('without the address of an API no machine is made, and only `check` says so
   const findings = await lintVm('vmid: 300, memory: 8GiB');
 
   expect(rules(findings)).toEqual(['notice vm-not-made']);
-  expect(findings[0]?.message).toContain('makes no virtual machine for vm-1');
+  expect(findings[0]?.message).toContain('does not create or change a virtual machine for vm-1');
 });
 
 // @proves F2-10

@@ -8,9 +8,9 @@ import { findingAt, type LintedCluster, type LintRule, type Problem } from './ru
 import { checkCards } from './vm-cards.ts';
 
 export const virtualMachineRules: readonly LintRule[] = [
-  { name: 'it is clear who makes each virtual machine', check: checkUnmanagedVms },
+  { name: 'it is clear who creates each virtual machine', check: checkUnmanagedVms },
   {
-    name: 'the settings to make a virtual machine are complete',
+    name: 'the settings to create a virtual machine are complete',
     check: (cluster) => checkEach(cluster, checkVmSettings),
   },
   { name: 'Talos runs on the hardware of the virtual machines', check: (cluster) => checkEach(cluster, checkHardware) },
@@ -18,7 +18,7 @@ export const virtualMachineRules: readonly LintRule[] = [
     name: 'the network cards of the virtual machines fit their links',
     check: (cluster) => checkEach(cluster, checkCards),
   },
-  { name: 'no Proxmox host carries the majority of etcd', check: checkSpread },
+  { name: 'no Proxmox host is a single point of failure for etcd', check: checkSpread },
 ];
 
 /** Proxmox VE disks are IDE, SATA, SCSI or VirtIO. NVMe needs PCI passthrough. */
@@ -76,7 +76,7 @@ function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
       cluster,
       {
         ...byRule('vm-not-made'),
-        message: `\`proxmox\` names no \`url\`: Ichor makes no virtual machine for ${left.map(({ name }) => name).join(', ')}, and changes none`,
+        message: `\`proxmox\` has no \`url\`: Ichor does not create or change a virtual machine for ${left.map(({ name }) => name).join(', ')}`,
         hint: 'Ignore this if you or Terraform create the VMs. Otherwise set `url` and `token`: docs/guide/proxmox.md.',
       },
       ['nodes', first.name, 'proxmox'],
@@ -101,7 +101,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
     found.push({
       key: 'url',
       ...byRule('vm-incomplete'),
-      message: `the virtual machine of \`${node.name}\` cannot be made: \`proxmox\` lacks ${missing.join(', ')}`,
+      message: `the virtual machine of \`${node.name}\` cannot be created: \`proxmox\` lacks ${missing.join(', ')}`,
       hint: 'Set the missing keys on the node or its class, or remove `url` if the VM is created outside Ichor.',
     });
   if (node.platform !== 'nocloud' && node.platform !== 'metal')
@@ -122,7 +122,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
     found.push({
       severity: 'warning',
       rule: 'vm-platform',
-      message: `\`${node.name}\` boots a metal image, which takes no address from Proxmox: until it has its config it needs a DHCP server`,
+      message: `\`${node.name}\` boots a metal image, which cannot get its address from Proxmox: until it has its config it needs a DHCP server`,
       hint: 'Write `platform: nocloud`: the VM then gets its address from Proxmox at first boot.',
     });
   for (const { key, why } of vm.ignored ?? [])
@@ -151,7 +151,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       // Only a warning if another tool creates the VM, because that tool may add the missing CPU flags.
       severity: vm.api === undefined ? 'warning' : 'error',
       rule: 'vm-cpu',
-      message: `\`${name}\` gets the processor ${cpu}, on which Talos does not start: it needs x86-64-v2`,
+      message: `\`${name}\` has the CPU type ${cpu}, on which Talos does not start: it needs x86-64-v2`,
       hint: 'Write x86-64-v2-AES, or host.',
     });
   if (image.secureboot && bios !== 'ovmf' && (bios === 'seabios' || vm.api === undefined))
@@ -159,7 +159,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       key: 'bios',
       severity: bios === 'seabios' ? 'error' : 'warning',
       rule: 'vm-secureboot',
-      message: `\`${name}\` is to boot with Secure Boot, and its virtual machine has a BIOS${bios === undefined ? ' by default' : ''}`,
+      message: `\`${name}\` is set to use Secure Boot, but its virtual machine has a BIOS${bios === undefined ? ' by default' : ''}`,
       hint: 'Write `bios: ovmf`.',
     });
   if (scsihw !== undefined && !scsihw.startsWith('virtio-scsi'))

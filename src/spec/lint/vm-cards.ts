@@ -20,7 +20,7 @@ function checkUnusedMacs(node: NodeSpec): readonly Problem[] {
   const unused = node.identity.macs.filter((mac) => !cardsOf(node).some((card) => card.mac === mac));
   if (unused.length === 0) return [];
   const message = `\`${node.name}\` has ${node.identity.macs.length} MAC addresses, and its virtual machine gets no network card for ${unused.join(', ')}`;
-  return [{ ...byRule('not-acted-on'), message, hint: 'List the further cards under `proxmox.nics`.' }];
+  return [{ ...byRule('not-acted-on'), message, hint: 'List the additional cards under `proxmox.nics`.' }];
 }
 
 function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): readonly Problem[] {
@@ -46,7 +46,7 @@ function checkMtus(node: NodeSpec): readonly Problem[] {
   return desiredLinks(node, undefined).flatMap((link): readonly Problem[] => {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
     if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
-    const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card takes at most ${limit}`;
+    const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card supports at most ${limit}`;
     return [{ ...byRule('vm-mtu'), message, hint: 'Set `mtu` only under `proxmox`: the link inherits that MTU.' }];
   });
 }

@@ -81,7 +81,7 @@ function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Pr
   if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
   return {
     ...byRule('volume-disk-by-name'),
-    message: `volume \`${name}\` of \`${node.name}\` takes ${device}: such names change with the order in which disks are found, and the volume may then be created on the wrong disk`,
+    message: `volume \`${name}\` of \`${node.name}\` uses ${device}: such names change with the order in which disks are found, and the volume may then be created on the wrong disk`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -94,8 +94,8 @@ function nvmeOnVmProblem(
   if (match === undefined || !lacksNvme(cluster, node) || !isNvmeOnly({ expression: match })) return undefined;
   return {
     ...byRule('volume-disk-on-vm'),
-    message: `volume \`${name}\` of \`${node.name}\` wants an NVMe disk, and a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
-    hint: 'A disk of the virtual machine is `disk: virtio`; the one that Talos is on is `disk: system`.',
+    message: `volume \`${name}\` of \`${node.name}\` selects an NVMe disk, but a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
+    hint: 'Use `disk: virtio` for a virtual disk, or `disk: system` for the install disk.',
   };
 }
 
@@ -125,7 +125,7 @@ function ephemeralFillsDiskProblem(
   if (!matchesSystemDisk(volume.match, config)) return undefined;
   return {
     ...byRule('ephemeral-takes-all'),
-    message: `volume \`${volume.name}\` of \`${node.name}\` is on the disk of Talos, and EPHEMERAL has no \`maxSize\`: it takes the whole disk before any volume is made`,
+    message: `volume \`${volume.name}\` of \`${node.name}\` is on the system disk, but EPHEMERAL has no \`maxSize\`: EPHEMERAL fills the disk before any other volume is created`,
     hint: 'Limit the size of EPHEMERAL: `volumes: {EPHEMERAL: {maxSize: 100GB}}`.',
   };
 }

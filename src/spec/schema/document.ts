@@ -184,7 +184,9 @@ export const documentSchema = z
     gitops: z.strictObject({ argocd: argocd.optional(), flux: flux.optional() }).optional(),
     keep: z
       .strictObject({
-        secrets: z.array(z.string().regex(/^[^/]+\/[^/]+$/, 'expected NAMESPACE/NAME')).min(1, 'expected one at least'),
+        secrets: z
+          .array(z.string().regex(/^[^/]+\/[^/]+$/, 'expected NAMESPACE/NAME'))
+          .min(1, 'expected at least one Secret'),
         file: z.string().optional(),
       })
       .optional(),

@@ -72,7 +72,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
     elsewhere !== undefined
       ? `${elsewhere.text}${extensionHint(context, path)}`
       : own !== undefined
-        ? `Here that is ${own}.`
+        ? `The equivalent in a cluster file is ${own}.`
         : guess === undefined
           ? `Known here: ${known.join(', ')}.`
           : `Did you mean \`${guess}\`?`;
@@ -94,7 +94,7 @@ function nestedKeyHint({ schema }: Context, parent: Path, key: string): string |
 /** Detects a top-level key written inside another key. */
 function topLevelKeyHint({ schema }: Context, parent: Path, key: string): string | undefined {
   if (parent.length === 0 || !keysAt(schema, []).includes(key)) return undefined;
-  return `a key at the top of the file: \`${key}\``;
+  return `a top-level key: \`${key}\``;
 }
 
 /** Suggests the extensions that provide a list of packages. Uses the newest Talos, because the file's version may itself be invalid. */

@@ -146,7 +146,7 @@ const boot = z
   .meta({ id: 'boot' });
 
 const note = z.string('expected text: put it in quotes');
-const noteLines = oneOrMore(note, 'expected text, or a list of texts');
+const noteLines = oneOrMore(note, 'expected text, or a list of strings');
 
 const notes = z
   .strictObject({
@@ -190,7 +190,7 @@ const feature = z.union([z.boolean(), z.looseObject(sharedOptions)], 'expected t
 
 /** Keys of a machine that are allowed at cluster level too. */
 export const machineShape = {
-  platform: z.string('expected a platform of Talos such as metal or nocloud').optional(),
+  platform: z.string('expected a Talos platform such as metal or nocloud').optional(),
   hardware: names.optional(),
   install: install.optional(),
   image: image.optional(),

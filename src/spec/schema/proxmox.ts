@@ -73,7 +73,7 @@ export const proxmox = z
     vlan: whole(0, 4094).optional(),
     firewall: flag.optional(),
     mtu: mtu.optional(),
-    nics: z.array(nic).max(31, 'a VM takes at most 31 further cards').optional(),
+    nics: z.array(nic).max(31, 'a VM supports at most 31 additional cards').optional(),
     machine: z.enum(['q35', 'i440fx']).optional(),
     bios: z.enum(['seabios', 'ovmf']).optional(),
     scsihw: z.string().optional(),

@@ -36,7 +36,7 @@ export const dnsLabel = z
   .string('expected a name of lower-case letters, digits and -')
   .regex(
     /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    'expected a name of lower-case letters, digits and -, at most 63 long, not beginning or ending with -',
+    'expected a name of lower-case letters, digits and -, at most 63 characters long, not beginning or ending with -',
   );
 
 /** A node's name becomes its hostname: labels separated by dots. */
@@ -62,7 +62,7 @@ export const size = z
 export const maxSize = z
   .union(
     [size, z.string().refine(isRelativeSize)],
-    'expected a size such as 500GB, a share such as 60%, or all but a size: -100GiB',
+    'expected a size such as 500GB, a share such as 60%, or the space to leave free, such as -100GiB',
   )
   .meta({ title: 'size or percentage' });
 
@@ -77,7 +77,7 @@ export const stringMap = z.record(
 
 const ephemeral = z.boolean('expected true or false').optional().meta({
   description:
-    'The value is another one each time, such as a key that is minted for one use: fetched when a config is sent, and no difference on a running node.',
+    'The value changes each time, like a single-use key. It is fetched when a config is sent, and does not count as a difference on a running node.',
 });
 
 const REFERENCE_EXPECTED =

@@ -175,7 +175,7 @@ function formatted(format: string, values: readonly unknown[]): string {
   const rest = values.values();
   return format.replaceAll(/%(0?)(\d{0,3})([^]?)/g, (verb, zero: string, width: string, letter: string) => {
     if (letter === '%') return '%';
-    if (!/[sqvdt]/.test(letter)) throw new IchorError('unsupported', `it does not have \`${verb}\``);
+    if (!/[sqvdt]/.test(letter)) throw new IchorError('unsupported', `the format \`${verb}\` is not supported`);
     const text = goText(rest.next().value);
     return (letter === 'q' ? JSON.stringify(text) : text).padStart(Number(width), zero === '' ? ' ' : '0');
   });
@@ -208,7 +208,7 @@ function satisfies(text: string, constraint: string): boolean {
   const version = tryParseVersion(text);
   if (version === undefined) throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a version`);
   if (!/^[\s,|]*$/.test(constraint.replaceAll(COMPARISON, '')))
-    throw new IchorError('unsupported', 'it compares only with whole versions, such as `>= 1.14.0-0`');
+    throw new IchorError('unsupported', 'comparisons need full versions, such as `>= 1.14.0-0`');
   return constraint.split('||').some((all) =>
     [...all.matchAll(COMPARISON)].every(([, sign = '=', other = '']) => {
       const [release = '', pre] = other.split('-');

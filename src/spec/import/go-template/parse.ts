@@ -97,7 +97,7 @@ function partsFrom(
     }
     const [word = ''] = /^\w+/.exec(piece.text) ?? [];
     if (word === 'else' || word === 'end') return { parts, end: piece };
-    if (depth > MAX_NESTING) throw new TemplateError(piece, 'it is nested too deep');
+    if (depth > MAX_NESTING) throw new TemplateError(piece, 'the nesting is too deep');
     parts.push(partOf(piece, word, pieces, depth));
   }
   return { parts };
@@ -127,7 +127,7 @@ function pipelineOf(text: string, action: Action): Pipeline {
   const sign = tokens.findIndex((token) => token === ':=' || token === '=');
   const head = tokens.splice(0, sign + 1);
   const commands = commandsFrom(tokens, action, 0);
-  if (tokens.length > 0) throw new TemplateError(action, 'a bracket is closed that was not opened');
+  if (tokens.length > 0) throw new TemplateError(action, 'a closing bracket has no opening bracket');
   return { variables: head.filter((token) => token.startsWith('$')), isAssignment: head.at(-1) === '=', commands };
 }
 
@@ -143,7 +143,7 @@ function commandsFrom(tokens: string[], action: Action, depth: number): Pipeline
 }
 
 function bracketFrom(tokens: string[], action: Action, depth: number): Operand {
-  if (depth > MAX_NESTING) throw new TemplateError(action, 'it is nested too deep');
+  if (depth > MAX_NESTING) throw new TemplateError(action, 'the nesting is too deep');
   const commands = commandsFrom(tokens, action, depth);
   const closing = tokens.shift();
   if (closing === undefined) throw new TemplateError(action, 'a bracket is not closed');

@@ -43,7 +43,7 @@ export function runTemplate(template: string, use: TemplateUse): RunTemplate {
     throw isUnsupported
       ? new IchorError(
           'invalid-input',
-          `${at} holds the Go template {{ ${action.text} }}, which Ichor does not evaluate: ${message}`,
+          `${at} contains the Go template {{ ${action.text} }}, which Ichor does not evaluate: ${message}`,
           { hint: use.hint },
         )
       : new IchorError('invalid-input', `${at}: {{ ${action.text} }}: ${message}`, {
@@ -142,7 +142,7 @@ class Run {
     }
     this.#budget.spend([...values, ...piped]);
     const call = this.#functions.get(name);
-    if (call === undefined) throw new TemplateError(action, `it does not have \`${name}\``, true);
+    if (call === undefined) throw new TemplateError(action, `the function \`${name}\` is not supported`, true);
     try {
       return call(...values, ...piped);
     } catch (reason) {

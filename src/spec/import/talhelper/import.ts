@@ -101,8 +101,8 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     comments: {
       secrets:
         project.secrets === undefined
-          ? 'there was none beside talconfig.yaml: `ichor apply` makes it'
-          : "talhelper's own file serves",
+          ? 'not found next to talconfig.yaml: `ichor apply` creates it'
+          : "reuses talhelper's secrets file",
     },
   };
   const { draft, variables } = withReferences(withSentLiterals(plain, project, tools.bundle), {
@@ -251,7 +251,7 @@ function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: Se
   return [
     {
       text: patchYaml(document('KubeSpanConfig', { $patch: 'delete' })),
-      comment: 'a patch says it in `machine.network.kubespan`; Talos takes one of the two',
+      comment: 'a patch sets `machine.network.kubespan`, and Talos does not accept both forms',
     },
   ];
 }
@@ -288,8 +288,8 @@ function versionNotes(project: Project, bundle: SecretsBundle): readonly ImportN
     .map((tag) => ({
       kind: 'check',
       place: `${project.file}: talosVersion`,
-      what: `${project.talos}, and a patch installs ${tag.slice(1)}`,
-      reason: `the file has ${talosOf(project, tag)} for these nodes; \`ichor status\` shows what they run`,
+      what: `${project.talos}, but a patch installs ${tag.slice(1)}`,
+      reason: `the cluster file has ${talosOf(project, tag)} for these nodes; \`ichor status\` shows what they run`,
     }));
 }
 
@@ -392,7 +392,7 @@ function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown 
 function endpointPatches(project: Project): readonly DraftPatch[] {
   const endpoint = requiredText(project.values, 'endpoint', project.file);
   if (!/:\d+\/$/.test(endpoint)) return [];
-  const comment = 'with its slash: the text is the issuer of service-account tokens';
+  const comment = 'keeps the trailing slash: this exact URL is the issuer of service-account tokens';
   return [{ text: patchYaml({ cluster: { controlPlane: { endpoint } } }), comment }];
 }
 
@@ -412,7 +412,7 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
       : [
           {
             text: patchYaml({ cluster: { clusterName: written } }),
-            comment: 'the name as it is known to the machines',
+            comment: 'the cluster name that the machines already use',
           },
         ]),
     ...endpointPatches(project),

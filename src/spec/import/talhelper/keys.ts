@@ -66,5 +66,5 @@ export const KEYS = {
 export const FORMER_KEYS: Readonly<Record<string, string>> = {
   configPatches: 'talhelper 3 reads `patches` only',
   inlinePatch: 'talhelper 3 reads `patches` only',
-  stableHostname: 'Talos decides it by version since 1.2',
+  stableHostname: 'since Talos 1.2, the version determines this setting',
 };

@@ -131,7 +131,7 @@ function isMacOnly({ selector }: Device): boolean {
 
 /** Falls back to a patch: without a MAC or static address, Ichor cannot tell which link gets the node's address. */
 function legacyAsPatch(node: ProjectNode, address: unknown): NetworkDraft {
-  const comment = 'the link is chosen by a selector that the file has no other word for';
+  const comment = 'only a patch can express this link selector';
   return { values: { address }, patches: interfacesPatch(node, comment) };
 }
 

@@ -78,7 +78,7 @@ function installDraft(values: PlainMap): InstallDraft {
       key === 'size' ? normalizeSizeUnit(asText(value) ?? '') : (asText(value) ?? ''),
     ]),
   );
-  const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: 'the selector has the last word' };
+  const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: 'the disk selector takes precedence' };
   return { word: { disk: written }, patches: disk === '' ? [] : [patch] };
 }
 
@@ -112,7 +112,7 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
     excludesControlPlanesFromLoadBalancers(contract);
   if (dropsLabel) {
     const labels = { [BALANCER_LABEL]: { $patch: 'delete' } };
-    const comment = 'talhelper drops this label of Talos as soon as a node has labels of its own';
+    const comment = 'talhelper drops this default Talos label when a node has its own labels';
     if (hasKubernetesDocuments(contract))
       found.push({ text: patchYaml(document('KubeNodeConfig', { labels })), comment });
     else add({ nodeLabels: labels }, comment);

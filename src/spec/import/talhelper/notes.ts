@@ -22,7 +22,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
       'talosVersion',
       'check',
       project.talos,
-      'Ichor manages 1.11 and later: it is imported, and refused by `check` and `render` until it is raised',
+      'Ichor manages 1.11 and later: this version is imported, but `check` and `render` reject it until you raise it',
     );
   if (asText(project.values['talosVersion']) === undefined)
     add('talosVersion', 'check', project.talos, 'no version is set, so the default of talhelper 3.1.16 is used');
@@ -31,7 +31,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
       'talsecret.sops.yaml',
       'check',
       'no secrets',
-      'there is no secrets file beside it; if the cluster is running, put its own secrets file there first',
+      'the project has no secrets file; if the cluster is running, add its existing secrets file first',
     );
   const factory = factoryOf(project);
   for (const key of ['schematicEndpoint', 'ISOURLTmpl']) {
@@ -46,7 +46,8 @@ function projectNotes(project: Project): readonly ImportNote[] {
   return notes;
 }
 
-const UNNAMED = 'a patch keeps the naming with DHCP or Talos; Ichor finds the Node of such a machine by its address';
+const UNNAMED =
+  'a patch lets DHCP or Talos keep choosing the host name; Ichor finds the Node of such a machine by its address';
 const MEDIA_KEYS = ['imageSuffix', 'useUKI'];
 
 function notesOf(project: Project, { name, source, address }: NamedNode): readonly ImportNote[] {
@@ -56,7 +57,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
     notes.push({ kind, place: `${project.file}: nodes[${source.index}].${key}`, what, reason });
   };
   if (source.hostname !== source.hostname.toLowerCase())
-    add('hostname', 'changed', source.hostname, 'Kubernetes knows nodes by lower-case names only');
+    add('hostname', 'changed', source.hostname, 'Kubernetes node names must be lower case');
   if (source.addresses.length > 1)
     add(
       'ipAddress',
@@ -70,7 +71,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       'ipAddress',
       'changed',
       address,
-      'it is a name, so the node has it as `dnsName`. A reinstall also needs its address, `mac` or `uuid`',
+      'it is a DNS name, so it is imported as `dnsName`. A reinstall also needs the node’s address, `mac` or `uuid`',
     );
   if (isRecord(values['imageSchematic'])) {
     const isKept = importedBoot(source)?.['media'] !== undefined;

@@ -121,7 +121,7 @@ export class PatchReader {
       place: `${this.#parts.source.file}: ${place}`,
       what: 'a JSON patch',
       reason:
-        'it became a strategic merge that does the same: Talos, and talhelper with it, refuses JSON patches as soon as a config has several documents',
+        'it was converted to an equivalent strategic merge: Talos and talhelper reject JSON patches when a config has several documents',
     });
     return { text, place: patch.place, ...(referring !== undefined && { referring }) };
   }
@@ -177,7 +177,7 @@ export class PatchReader {
     if (file !== undefined) return file;
     throw new IchorError(
       'not-found',
-      `${path}, which ${place} of ${this.#parts.source.file} names, cannot be read: there is no such file`,
+      `${path}, referenced by ${place} of ${this.#parts.source.file}, cannot be read: there is no such file`,
     );
   }
 }

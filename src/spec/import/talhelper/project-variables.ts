@@ -109,7 +109,7 @@ export class ProjectVariables {
       hint:
         locked === undefined
           ? 'talhelper takes them from talenv.yaml or the environment; set them there, then import again.'
-          : `${locked} is encrypted, and no key here opens it: bring its key, set them in the environment, or name a file with them by --env-file.`,
+          : `${locked} is encrypted, and no available key decrypts it: provide its key, set the variables in the environment, or pass them with --env-file.`,
     });
   }
 
@@ -141,7 +141,7 @@ export class ProjectVariables {
       kind: 'check',
       place: file,
       what: 'its variables',
-      reason: 'it is encrypted and no key here opens it: the variables in use were taken from the environment',
+      reason: 'it is encrypted and no available key decrypts it: the variables in use were taken from the environment',
     });
   }
 }

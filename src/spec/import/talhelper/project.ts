@@ -249,8 +249,7 @@ class ProjectReader {
       kind: 'check',
       place: `${this.#source.file}: kubernetesVersion`,
       what: version,
-      reason:
-        'talhelper 3 refuses a file without it; this is the default of Talos: write the version that the cluster runs',
+      reason: 'talhelper 3 requires this key. The Talos default was used: set the version that the cluster runs',
     });
     return version;
   }

@@ -94,7 +94,7 @@ function nodeConfig(
     node.ip ?? node.host,
   );
   if (config === undefined)
-    throw new IchorError('invalid-input', `the patches of ${node.host} leave no whole machine config`);
+    throw new IchorError('invalid-input', `the patches of ${node.host} do not produce a complete machine config`);
   // Without `talosVersion`, a patch may name the version in its installer.
   const facts = {
     name: node.host,
@@ -232,7 +232,7 @@ function frozenNote({ name }: TopfFile, key: string): ImportNote {
   return {
     kind: 'check',
     place: name,
-    what: `what it computes from \`${key}\``,
-    reason: `the cluster file has today’s result. Edit that patch when you change \`${key}\``,
+    what: `values computed from \`${key}\``,
+    reason: `the cluster file contains only the current result. Edit that patch when you change \`${key}\``,
   };
 }

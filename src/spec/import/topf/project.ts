@@ -48,7 +48,7 @@ export function parseTopf(written: string, file: string): TopfProject {
   const [document] = documentsOfFile(written, file);
   if (document === undefined)
     throw new IchorError('invalid-input', `${file} is empty, or has only comments`, {
-      hint: 'Name the file that has `clusterName` and `nodes`.',
+      hint: 'Specify the file that has `clusterName` and `nodes`.',
     });
   const result = project.safeParse(withoutNulls(document));
   if (!result.success) {
@@ -87,12 +87,12 @@ export function projectNotes(read: TopfProject, file: string): readonly ImportNo
     reason,
   });
   return [
-    ...unknown.map((key) => note('lost', key, 'Ichor does not know this key of topf')),
+    ...unknown.map((key) => note('lost', key, 'Ichor does not know this topf key')),
     ...(read.nodesProvider === undefined
       ? []
-      : [note('lost', 'nodesProvider', 'Ichor does not run it: the nodes that it gives are not in the file')]),
+      : [note('lost', 'nodesProvider', 'Ichor does not run the provider, so its nodes are not in the cluster file')]),
     ...(read.talosVersion === undefined
-      ? [note('check', 'talosVersion', 'it is not set: write the version that the nodes run under `talos`')]
+      ? [note('check', 'talosVersion', 'it is not set: set `talos` to the version that the nodes run')]
       : []),
   ];
 }
