@@ -124,11 +124,11 @@ export async function* unpackArchive(
     }
   } catch (reason) {
     if (reason instanceof IchorError || reason instanceof DamagedBackup) throw reason;
-    throw new DamagedBackup(`is cut off or damaged: ${messageOf(reason)}`);
+    throw new DamagedBackup(`is truncated or damaged: ${messageOf(reason)}`);
   }
-  if (snapshots !== 1) throw new DamagedBackup(`is cut off, or not a backup: it has no member ${SNAPSHOT}`);
+  if (snapshots !== 1) throw new DamagedBackup(`is truncated, or not a backup: it has no member ${SNAPSHOT}`);
   const manifest = parseManifest(members.get(MANIFEST)?.toString() ?? '', location);
-  if (manifest === undefined) throw new DamagedBackup(`is cut off or damaged: it has no valid ${MANIFEST}`);
+  if (manifest === undefined) throw new DamagedBackup(`is truncated or damaged: it has no valid ${MANIFEST}`);
   const files = manifest.files.map(({ path, sha256, namedAs }) => {
     const content = members.get(`${FILES}${path}`);
     if (content !== undefined && digestOf(content) === sha256) return { path, content, namedAs };

@@ -79,10 +79,10 @@ test.each([{ isBeforeWipe: true }, { isBeforeRecovery: true }])(
   },
 );
 
-test('a snapshot that is cut off leaves no file, and deletes none', async () => {
+test('a snapshot that is truncated leaves no file, and deletes none', async () => {
   const { save, left } = folderWith(THREE);
 
-  await expect(save(4, {}, SNAPSHOT.subarray(0, 100_000))).rejects.toThrow('is cut off');
+  await expect(save(4, {}, SNAPSHOT.subarray(0, 100_000))).rejects.toThrow('is truncated');
 
   expect(left()).toEqual(THREE);
 });

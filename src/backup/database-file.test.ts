@@ -45,7 +45,7 @@ test('an encrypted snapshot without its key, or without its end, is an error tha
 test('a stream that ends early leaves no file, also when it is encrypted on its way', async () => {
   const saving = saveOwn('cut', verified(Readable.from([SNAPSHOT.subarray(0, -32)]), 'stream'));
 
-  await expect(saving).rejects.toThrow('is cut off');
+  await expect(saving).rejects.toThrow('is truncated');
   expect(readdirSync(join(directory, 'snapshots', 'cut'))).toEqual([]);
 });
 

@@ -50,7 +50,7 @@ async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<
     try {
       zstd.push(piece, isLast);
     } catch (reason) {
-      throw new DamagedBackup(`is cut off or damaged: zstd: ${messageOf(reason)}`);
+      throw new DamagedBackup(`is truncated or damaged: zstd: ${messageOf(reason)}`);
     }
     return ready.splice(0);
   };

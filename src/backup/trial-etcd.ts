@@ -133,7 +133,7 @@ function notServed(program: string, log: string): IchorError {
     'failed',
     `${program} does not serve the snapshot: ${line.slice(0, 400) || 'it printed nothing'}`,
     {
-      hint: 'Use an etcd of the version that `ichor backup verify` names, or a newer one. If that fails too, take a new backup.',
+      hint: 'Use the etcd version that `ichor backup verify` reports, or a newer one. If that fails too, take a new backup.',
     },
   );
 }

@@ -123,5 +123,5 @@ test('a verified stream passes all bytes on, and ends with an error when they ar
   const read = async (bytes: Buffer) => buffer(Readable.from(verified(Readable.from(inChunks(bytes, 9000)), 'stream')));
 
   expect((await read(SNAPSHOT)).equals(SNAPSHOT)).toBe(true);
-  await expect(read(PAGES)).rejects.toThrow(`is cut off: it has ${PAGES.length} of ${SNAPSHOT.length} bytes`);
+  await expect(read(PAGES)).rejects.toThrow(`is truncated: it has ${PAGES.length} of ${SNAPSHOT.length} bytes`);
 });

@@ -65,7 +65,7 @@ export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
       yield chunk;
     }
     const verdict = verifier.finish(this.#origin);
-    if (verdict.kind === 'unusable') throw new IchorError('failed', `what it sent ${verdict.why}`);
+    if (verdict.kind === 'unusable') throw new IchorError('failed', `the received snapshot ${verdict.why}`);
     this.#whole = verdict;
   }
 }
@@ -112,7 +112,7 @@ class Verifier {
     const hasChecksum = sizeBytes % 512 === CHECKSUM_BYTES;
     const wanted =
       index.meta.pageCount * index.meta.pageSize + (hasChecksum || origin === 'stream' ? CHECKSUM_BYTES : 0);
-    if (sizeBytes < wanted) return unusable(`is cut off: it has ${sizeBytes} of ${wanted} bytes`);
+    if (sizeBytes < wanted) return unusable(`is truncated: it has ${sizeBytes} of ${wanted} bytes`);
     if (hasChecksum ? !this.#hash.digest().equals(this.#tail) : origin === 'stream')
       return unusable('is damaged: its checksum does not match');
     const tree = checkTree(index);

@@ -52,7 +52,7 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
     if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
     const isDeleted = await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
     throw new IchorError('failed', `${location} differed from what was written when it was read back`, {
-      hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another place for backups.`,
+      hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another backup destination.`,
     });
   };
 }

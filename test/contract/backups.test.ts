@@ -56,8 +56,8 @@ test('a backup is private and encrypted, and verifies without a cluster file, al
 });
 
 test.each([
-  ['is cut in its snapshot', (bytes: Buffer) => bytes.subarray(0, bytes.length - 6000), 'is cut off'],
-  ['is cut before its manifest', (bytes: Buffer) => bytes.subarray(0, bytes.indexOf('manifest.json')), 'is cut off'],
+  ['is cut in its snapshot', (bytes: Buffer) => bytes.subarray(0, bytes.length - 6000), 'is truncated'],
+  ['is cut before its manifest', (bytes: Buffer) => bytes.subarray(0, bytes.indexOf('manifest.json')), 'is truncated'],
   ['has a changed file', (bytes: Buffer) => changed(bytes, 'name: lab', 'name: lob'), 'cluster.yaml is changed'],
   [
     'has a changed object',

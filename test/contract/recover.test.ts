@@ -38,7 +38,7 @@ async function lostMajority(confirmed: readonly string[] = []) {
 }
 
 test.each([
-  ['half copied', (bytes: Buffer) => bytes.subarray(0, 12_288), 'saved.db is cut off'],
+  ['half copied', (bytes: Buffer) => bytes.subarray(0, 12_288), 'saved.db is truncated'],
   ['changed', (bytes: Buffer) => Buffer.from(bytes).fill(0x41, 13_000, 13_001), 'its checksum does not match'],
   ['no database', () => Buffer.from('text'), 'is not an etcd database'],
 ])('a snapshot that is %s is refused before any wipe', async (_, spoil, message) => {
@@ -89,7 +89,7 @@ test('a survivor whose database cannot be read is wiped only with a confirmation
   }
 
   expect(outcomes).toMatchObject([
-    { exit: 3, resets: 0, message: expect.stringMatching(/of cp-1 could not be saved .*cut off.*cut off/) },
+    { exit: 3, resets: 0, message: expect.stringMatching(/of cp-1 could not be saved .*truncated.*truncated/) },
     { exit: 4, resets: 0, hint: expect.stringContaining('--confirm skip:backup/cp-1') },
     { exit: 0, resets: 1 },
   ]);
@@ -183,7 +183,7 @@ test('before an upgrade a snapshot that ends early is not kept: another member s
   for (const name of PLANES) withAll.simulation.faults.add(endsEarly('EtcdSnapshot', name));
 
   expect(await withOne.apply()).toMatchObject({ exit: 0 });
-  expect(await withAll.apply()).toMatchObject({ exit: 3, message: expect.stringContaining('is cut off') });
+  expect(await withAll.apply()).toMatchObject({ exit: 3, message: expect.stringContaining('is truncated') });
 
   expect(
     await verifySnapshot(

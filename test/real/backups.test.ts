@@ -113,7 +113,7 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
       expect(JSON.parse(stdout)).toMatchObject({ nodes: ['cp-1'], takenAt: Date.parse('2026-03-04T05:06:07Z') });
     }
     sh('zstd < out/etcd.snapshot | head -c -20 > cut.zst');
-    expect((await world.offline('backup verify cut.zst')).stderr).toContain('is cut off');
+    expect((await world.offline('backup verify cut.zst')).stderr).toContain('is truncated');
   });
 
   test('a real etcd serves as many keys from its own snapshot as Ichor counts, after deletions and a compaction', async () => {

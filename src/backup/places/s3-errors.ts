@@ -16,9 +16,9 @@ export function isThrottled(status: number): boolean {
 
 /** The first pattern that matches Node's message gives the hint. */
 const CONNECTION_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/altnames|cert's (CN|list)/, "Write a name from the store's certificate in `backup.s3.endpoint`."],
+  [/altnames|cert's (CN|list)/, "Set `backup.s3.endpoint` to a name in the store's certificate."],
   [/has expired|not yet valid/, "Renew the store's certificate, or correct this computer's clock."],
-  [/certificate/, 'If the store has its own CA, name that PEM file in `backup.s3.ca` or AWS_CA_BUNDLE.'],
+  [/certificate/, 'If the store has its own CA, specify its PEM file in `backup.s3.ca` or AWS_CA_BUNDLE.'],
   [
     /wrong version number|packet length too long/,
     'That port does not speak TLS. Check the scheme and port of the endpoint.',
@@ -33,7 +33,7 @@ const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
   [/InvalidObjectState/, 'The object is in an archive storage class. Restore it in the store first.'],
   [
     /^30[17]|AuthorizationHeaderMalformed|InvalidRegion/,
-    'Write the region of the bucket in `backup.s3.region`, and check the endpoint.',
+    "Set the bucket's region in `backup.s3.region`, and check the endpoint.",
   ],
   [/BadDigest/, 'The data was damaged on its way to the store. Run the command again.'],
   [/^5/, "Check the store's health and its log."],
