@@ -25,7 +25,7 @@ export const ERROR_CODES = {
     http: 400,
     meaning: 'A secret reference could not be resolved, or a key to decrypt with is missing.',
   },
-  'changes-pending': { exit: 2, http: 200, meaning: 'There is something to do.' },
+  'changes-pending': { exit: 2, http: 200, meaning: 'Changes are pending.' },
   failed: { exit: 3, http: 502, meaning: 'A node or service did not do what was asked of it.' },
   unsupported: {
     exit: 3,
@@ -35,7 +35,7 @@ export const ERROR_CODES = {
   'permission-denied': { exit: 3, http: 403, meaning: 'The credentials are known but do not allow this.' },
   refused: { exit: 4, http: 409, meaning: 'An invariant forbids it, or a confirmation is missing.' },
   'world-moved': { exit: 4, http: 409, meaning: 'State that the plan depends on has changed since it was read.' },
-  'identity-mismatch': { exit: 4, http: 409, meaning: 'The machine that answered is not the one that was meant.' },
+  'identity-mismatch': { exit: 4, http: 409, meaning: 'The machine that answered is not the expected one.' },
   unreachable: { exit: 5, http: 503, meaning: 'Nothing answered, or the connection broke.' },
   deadline: { exit: 5, http: 504, meaning: 'The answer did not come in time.' },
   interrupted: {

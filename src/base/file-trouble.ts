@@ -24,7 +24,7 @@ const FILE_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file or folder',
   EISDIR: 'this is a folder',
   ENOTDIR: 'a part of this path is a file, not a folder',
-  EEXIST: 'this exists already',
+  EEXIST: 'this already exists',
   EACCES: 'you are not allowed to read or write this',
   EPERM: 'the system does not allow this',
   EROFS: 'this file system is read-only',

@@ -12,12 +12,12 @@ function outcomeOf(read: () => unknown): unknown {
 }
 
 it.each([
-  ['{\n  "a": [1,\n  ]\n}', 2, 10, 'a comma too many'],
+  ['{\n  "a": [1,\n  ]\n}', 2, 10, 'unexpected trailing comma'],
   ['{\n  # why\n  "a": 1\n}', 2, 3, 'expected a value, key or bracket'],
   ['{ "a": 1\n  "b": 2 }', 2, 3, 'expected a comma'],
   ['{ "token": "hunter2\n}', 1, 12, 'not closed'],
   ['{ "a": 1', 1, 9, 'ends too early'],
-  ['['.repeat(200_000), 1, 201, 'nested more than 200 deep'],
+  ['['.repeat(200_000), 1, 201, 'nested more than 200 levels deep'],
 ])('names the place of a mistake and never the text (%#)', (text, line, column, what) => {
   const error = outcomeOf(() => parseJsonFile(text, 'a.json', ''));
 

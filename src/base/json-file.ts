@@ -36,9 +36,9 @@ function firstSyntaxError(text: string): Mistake | undefined {
     const next = nextState(expected, word, open);
     if (next === undefined)
       return text[previous] === ',' && /[\]}]/.test(word)
-        ? { offset: previous, what: 'a comma too many' }
+        ? { offset: previous, what: 'unexpected trailing comma' }
         : { offset, what: `expected ${NAMES[expected]}` };
-    if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} deep` };
+    if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} levels deep` };
     at = word === '"' ? endOfString(text, offset) : offset + word.length;
     if (at < 0) return { offset, what: 'this string is not closed, or contains a line break or an invalid escape' };
     [expected, previous] = [next, offset];

@@ -47,7 +47,7 @@ test.skipIf(process.platform !== 'linux')('what never ends, or never begins, is 
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
 
-  expect(() => readTextFile('/dev/zero', 'zero')).toThrow('zero is a device without an end');
+  expect(() => readTextFile('/dev/zero', 'zero')).toThrow('zero is a device that produces endless data');
   expect(() => readTextFile(pipe, 'pipe')).toThrow('pipe is a pipe that nobody writes to');
   expect(readTextFile('/dev/null')).toBe('');
 });

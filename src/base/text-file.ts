@@ -33,7 +33,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
   const handle = openSync(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
   try {
     const stats = fstatSync(handle);
-    if (stats.isDirectory()) throw notText(named, 'is a folder', 'Name a file in that folder.');
+    if (stats.isDirectory()) throw notText(named, 'is a folder', 'Specify a file in that folder.');
     if (stats.size > maxBytes)
       throw notText(
         named,
@@ -42,7 +42,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
       );
     const bytes = readToEnd(handle, named, stats.isFIFO(), maxBytes);
     if (bytes !== undefined) return bytes;
-    const what = stats.isCharacterDevice() ? 'is a device without an end' : `is larger than ${limit}`;
+    const what = stats.isCharacterDevice() ? 'is a device that produces endless data' : `is larger than ${limit}`;
     throw notText(named, what, WRONG_FILE_HINT);
   } finally {
     closeSync(handle);
@@ -60,7 +60,7 @@ export async function readTextStream(
   for await (const chunk of stream) {
     total += chunk.length;
     if (total > maxBytes)
-      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the most that is read`, WRONG_FILE_HINT);
+      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the maximum size`, WRONG_FILE_HINT);
     chunks.push(chunk);
   }
   return decodeText(Buffer.concat(chunks), named);
@@ -93,7 +93,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
   return Buffer.concat(chunks);
 }
 
-const PIPE_HINT = 'Start the program that writes to the pipe first, or name a file.';
+const PIPE_HINT = 'Start the program that writes to the pipe first, or specify a file.';
 
 /** Undefined when there is a writer that has not written anything yet. */
 function readSome(handle: number, chunk: Buffer): number | undefined {

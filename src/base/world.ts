@@ -69,7 +69,7 @@ export function socketKey(host: string, port: number): string {
 export function parseWorld(text: string, file: string): World {
   const refuse = (why: string): never => {
     throw new IchorError('invalid-input', `${file} is not a world file of this version of Ichor: ${why}`, {
-      hint: 'Start `ichor sim` again and pass the world file that it names.',
+      hint: 'Start `ichor sim` again and pass the world file that it writes.',
     });
   };
   let value: unknown;

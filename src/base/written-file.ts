@@ -55,7 +55,7 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
     mkdirSync(path, { recursive: true, ...(mode === undefined ? {} : { mode }) });
   } catch (cause) {
     const why = describeFileError(parentFolderError(path, cause));
-    throw new IchorError('invalid-input', `the folder ${path} cannot be made: ${why}`, { hint, cause });
+    throw new IchorError('invalid-input', `the folder ${path} cannot be created: ${why}`, { hint, cause });
   }
 }
 

@@ -145,7 +145,7 @@ function isWholePair(text: string): boolean {
 function indentMistake(index: number, indent: number, column: number): Mistake {
   const count = (spaces: number): string => counted(spaces, 'space');
   const message = `this line is indented by ${count(indent)}, but its block is indented by ${column}`;
-  return { line: index + 1, column: indent + 1, message, hint: 'The keys of one map begin at the same column.' };
+  return { line: index + 1, column: indent + 1, message, hint: 'All keys of a map must begin at the same column.' };
 }
 
 /** Indexes of the lines around a parse error. The parser may report it up to two lines late, or one early. */

@@ -18,7 +18,7 @@ test('aliases that multiply are refused with the limit', () => {
   );
 
   expect(messages(`a0: &a0 [1]\n${levels.join('\n')}\n`).join()).toContain('more than 200,000 values');
-  expect(messages('a: &a [*a]\n').join()).toContain('*a is inside of &a itself');
+  expect(messages('a: &a [*a]\n').join()).toContain('*a is inside its own anchor &a');
 });
 
 test.each([YAML_LIMITS.levels + 1, 1000, 20_000])('%i levels are refused with the limit', (levels) => {

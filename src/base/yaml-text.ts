@@ -126,7 +126,9 @@ class Walk {
     if (!this.#anchors.has(alias.source)) return 1;
     const size = this.#anchors.get(alias.source);
     if (size === undefined)
-      return this.#stop(new YAMLParseError(at, 'BAD_ALIAS', `*${alias.source} is inside of &${alias.source} itself`));
+      return this.#stop(
+        new YAMLParseError(at, 'BAD_ALIAS', `*${alias.source} is inside its own anchor &${alias.source}`),
+      );
     this.#aliased += size;
     if (this.#aliased <= YAML_LIMITS.aliasedValues) return size;
     const most = YAML_LIMITS.aliasedValues.toLocaleString('en');
@@ -157,6 +159,6 @@ function sourceRange(node: Node): [number, number] {
 }
 
 function tooDeep(place: readonly [number, number]): YAMLParseError {
-  const message = `this is nested deeper than ${YAML_LIMITS.levels} levels, the most that is read`;
+  const message = `this is nested deeper than ${YAML_LIMITS.levels} levels, the maximum depth`;
   return new YAMLParseError([...place], 'RESOURCE_EXHAUSTION', message);
 }
