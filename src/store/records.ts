@@ -21,7 +21,10 @@ export function recordText(value: unknown, name: string): string | undefined {
   if (value === undefined) return undefined;
   const text = JSON.stringify({ v: 1, value });
   if (Buffer.byteLength(text) <= MAX_RECORD_BYTES) return text;
-  throw new IchorError('failed', `the record ${name} cannot be kept: it is larger than ${MAX_RECORD_BYTES / 1024} KiB`);
+  throw new IchorError(
+    'failed',
+    `the record ${name} cannot be stored: it is larger than ${MAX_RECORD_BYTES / 1024} KiB`,
+  );
 }
 
 export function recordValue(text: string | undefined, name: string): unknown {

@@ -16,7 +16,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 const HINT =
-  'In a pod, mount the token of its service account. Elsewhere, name a kubeconfig in ICHOR_STORE_KUBECONFIG.';
+  'In a pod, mount the token of its service account. Elsewhere, specify a kubeconfig in ICHOR_STORE_KUBECONFIG.';
 
 /** Ignores `$KUBECONFIG`: its context changes with the user's work, and a lock taken in the wrong store protects nothing. */
 export function readAccess(env: Env, cwd: string): StoreAccess {
@@ -47,7 +47,7 @@ function withTokenFile(credentials: KubernetesCredentials, path: string): Kubern
 function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAccess {
   const refuse = (
     why: string,
-    hint = 'Correct the kubeconfig, or name another one in ICHOR_STORE_KUBECONFIG.',
+    hint = 'Correct the kubeconfig, or specify another one in ICHOR_STORE_KUBECONFIG.',
   ): never => {
     throw new IchorError('invalid-input', `the kubeconfig ${path} cannot be used for the store: ${why}`, { hint });
   };
@@ -73,7 +73,7 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
   const { hostname, port } = new URL(server);
   const target = { host: hostname.replaceAll(/^\[|\]$/g, ''), port: Number(port || 443) };
   const credentials = {
-    caPem: pem(cluster, 'certificate-authority') || refuse('it names no certificate authority'),
+    caPem: pem(cluster, 'certificate-authority') || refuse('it has no certificate authority'),
     certPem: pem(user, 'client-certificate'),
     keyPem: pem(user, 'client-key'),
   };
@@ -84,7 +84,7 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
   if (credentials.certPem === '')
     refuse(
       'its user has no certificate and no token',
-      'Ichor runs no login plugin. Create a token with `kubectl create token`.',
+      'Ichor does not run credential plugins. Create a token with `kubectl create token`.',
     );
   return { target, credentials };
 }

@@ -169,7 +169,7 @@ export class LeaseSharding implements Division {
   #drop(cluster: string): void {
     const own = this.#own.get(cluster);
     this.#own.delete(cluster);
-    own?.abort(new IchorError('interrupted', `${cluster} goes to another replica`));
+    own?.abort(new IchorError('interrupted', `${cluster} is being handed over to another replica`));
   }
 
   #failed(reason: unknown): void {
