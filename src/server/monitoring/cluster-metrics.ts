@@ -50,7 +50,7 @@ function seconds(ms: number | undefined): number | undefined {
 /** A name that ends in `_total` is a counter. */
 export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
   ichor_problem: {
-    help: '1 for each problem that no run explains.',
+    help: '1 for each problem that is not caused by a run.',
     labels: ['problem', 'node', 'subject', 'severity'],
     samples: (state) =>
       problemsOf(state).flatMap(({ name, node, subject, severity, isPlanned }): readonly Sample[] =>
@@ -94,7 +94,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     evidence.nodes.map(({ name, etcd }) => [etcd?.sizeBytes, { node: name }]),
   ),
   ichor_etcd_quota_bytes: pollMetric(
-    'The size at which an etcd member stops taking writes.',
+    'The size at which an etcd member stops accepting writes.',
     ['node'],
     ({ evidence }) => evidence.nodes.map(({ name, etcd, config }) => [etcd && config?.etcdQuotaBytes, { node: name }]),
   ),

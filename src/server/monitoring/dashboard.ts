@@ -22,7 +22,7 @@ const PANELS: readonly Panel[] = [
   { type: 'stat', title: 'Nodes', width: 4, query: 'count(ichor_node_up$)' },
   { type: 'stat', title: 'Nodes down', width: 4, query: 'sum(1 - ichor_node_up$)', good: 'zero' },
   { type: 'stat', title: 'Nodes with drift', width: 4, query: 'sum(ichor_node_drift$)', good: 'zero' },
-  { type: 'stat', title: 'Runs under way', width: 4, query: 'sum(ichor_run_active$)' },
+  { type: 'stat', title: 'Runs in progress', width: 4, query: 'sum(ichor_run_active$)' },
   {
     type: 'table',
     title: 'Problems',

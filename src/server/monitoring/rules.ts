@@ -32,7 +32,7 @@ function clusterRules(): readonly Rule[] {
     expr: `max by (cluster, problem, node, subject, severity) (ichor_problem{problem!~"${Object.keys(PROBLEMS).join('|')}"})`,
     for: '3m',
     annotations: {
-      summary: 'A backup or a change needs a person.',
+      summary: 'A backup or a change needs manual action.',
       description: `${ABOUT}: {{ $labels.problem }}. The log of ichor watch says why.`,
     },
   };
@@ -46,7 +46,7 @@ const SERVICE_RULES: readonly Rule[] = [
     for: '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'No ichor watch is scraped.',
+      summary: 'No ichor watch instance is being scraped.',
       description: 'No cluster is watched, and no backup is taken.',
     },
   },
@@ -77,7 +77,7 @@ const SERVICE_RULES: readonly Rule[] = [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The cluster files cannot be read.',
-      description: '{{ $labels.instance }} watches the clusters by the files that it read last.',
+      description: '{{ $labels.instance }} keeps watching with the last files that it could read.',
     },
   },
   {
@@ -87,7 +87,7 @@ const SERVICE_RULES: readonly Rule[] = [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'A replica cannot use the shared store.',
-      description: '{{ $labels.instance }} keeps watching, but changes no cluster and takes over none.',
+      description: '{{ $labels.instance }} keeps watching, but cannot change or take over any cluster.',
     },
   },
   {
@@ -97,7 +97,7 @@ const SERVICE_RULES: readonly Rule[] = [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'Alerts do not reach a webhook.',
-      description: 'The {{ $labels.webhook }} webhook takes no request.',
+      description: 'The {{ $labels.webhook }} webhook is not accepting requests.',
     },
   },
 ];

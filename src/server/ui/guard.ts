@@ -50,7 +50,7 @@ export function guardRequests(access: Access): MiddlewareHandler {
     for (const [name, value] of Object.entries(HEADERS)) context.header(name, value);
     const { host = '', origin } = context.req.header();
     if (!isOwnHost(access, host))
-      return refuse(context, 403, 'The Host header does not name this server.', 'Start Ichor with --allow-host NAME.');
+      return refuse(context, 403, 'The Host header does not match this server.', 'Start Ichor with --allow-host NAME.');
     // Ignore the scheme, since a proxy may terminate TLS.
     if (origin !== undefined && origin.replace(/^https?:\/\//, '') !== host.toLowerCase())
       return refuse(context, 403, 'Pages of another origin may not read this view.');
