@@ -10,7 +10,7 @@ export interface Live<T> {
   readonly isOffline?: boolean;
 }
 
-const OFFLINE: Note = { tone: 'bad', text: 'Ichor does not answer.', hint: 'This page reconnects by itself.' };
+const OFFLINE: Note = { tone: 'bad', text: 'Ichor does not answer.', hint: 'This page reconnects automatically.' };
 let serverTime = Date.now();
 
 /** By the server's clock at its last answer: a simulation runs faster than this computer, and a phone's clock may be wrong. */

@@ -71,7 +71,7 @@ export function FleetPage({ fleet: { clusters, notes } }: { readonly fleet: Flee
           [
             'Clusters healthy',
             `${sum(({ tone }) => tone === 'good')} of ${clusters.length}`,
-            unseen > 0 ? `${unseen} not observed here` : `${counted(troubled, 'cluster')} to look at`,
+            unseen > 0 ? `${unseen} not observed here` : `${counted(troubled, 'cluster')} needing attention`,
           ],
           [
             'Nodes ready',

@@ -52,7 +52,7 @@ function Tail({ lines }: Pick<LogView, 'lines'>) {
   useLayoutEffect(() => {
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
   });
-  if (lines.length === 0) return <Empty text="There is no line." />;
+  if (lines.length === 0) return <Empty text="No log lines." />;
   return (
     <pre
       class="log"

@@ -16,7 +16,7 @@ const MOST_BOXES = 18;
 export function Overview({ summary }: { readonly summary: ClusterSummary }) {
   const { name, plan, talos, kubernetes } = summary;
   const version = (running: readonly string[], wanted: string): string =>
-    running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file wants ${wanted}`;
+    running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`;
   return (
     <Loaded live={useLive<ClusterView>(pathOf('clusters', name))}>
       {(cluster) => (

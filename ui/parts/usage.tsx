@@ -31,7 +31,7 @@ export function Usage({ cluster }: { readonly cluster: string }) {
               ['Uptime', uptime, 'tight'],
             ]}
             textOf={({ name }) => name}
-            empty="No node answers with its config."
+            empty="No configured node is reachable."
           />
           <Notes notes={notes} />
         </>
@@ -65,7 +65,7 @@ function uptime({ uptimeMs }: NodeUsage): string {
 
 function totals(nodes: readonly NodeUsage[]): string {
   const sum = (part: keyof Share): number => nodes.reduce((total, { memory }) => total + (memory?.[part] ?? 0), 0);
-  return sum('totalBytes') === 0 ? '' : `${size(sum('usedBytes'))} of ${size(sum('totalBytes'))} memory in all`;
+  return sum('totalBytes') === 0 ? '' : `${size(sum('usedBytes'))} of ${size(sum('totalBytes'))} total memory`;
 }
 
 function Load({ value, processors }: { readonly value: number | undefined; readonly processors: number | undefined }) {
