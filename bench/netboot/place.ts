@@ -98,7 +98,7 @@ export async function openPlace(): Promise<Place> {
       spawnSync(program, [...before, 'ip', 'address', 'del', `${OWN}/24`, 'dev', 'eth0']);
       // Their own addresses are all over it.
       spawnSync(program, [...before, 'ip', 'address', 'add', `${OWN}/8`, 'dev', 'eth0']);
-      await start('alone', [...ichor('many'), '--addresses', '10.0.8.1-10.0.15.254'], 'It gives out');
+      await start('alone', [...ichor('many'), '--addresses', '10.0.8.1-10.0.15.254'], 'Ichor leases');
     };
     return { lan, sandbox, pids, image, load, startAlone, close };
   } catch (reason) {

@@ -16,8 +16,8 @@ export function renderArgumentError(
       `${/^[a-z]/.test(name) && !name.includes('|') ? `--${name}: ` : ''}${messageOf(exception)}`,
     UnexpectedPositionalError: ({ expectedCount, input }) => {
       if (expectedCount === 0 && /\.ya?ml$/.test(input)) {
-        if (hasFlag('file')) hint = `The cluster file is named with --file ${shellWord(input)}.`;
-        else if (hasFlag('to')) hint = `--to names the output. ${HELP_HINT}`;
+        if (hasFlag('file')) hint = `Specify the cluster file with --file ${shellWord(input)}.`;
+        else if (hasFlag('to')) hint = `Use --to for the output path. ${HELP_HINT}`;
       }
       return expectedCount === 0
         ? `${JSON.stringify(input)}: this command takes flags only`

@@ -83,8 +83,8 @@ function reportFindings(context: IchorContext, findings: readonly Finding[], isB
 /** Accepts the cluster file either as an argument or with --file. */
 export function namedFile(flags: FileFlags, argument: string | undefined): string | undefined {
   if (flags.file === undefined || argument === undefined) return flags.file ?? argument;
-  throw new IchorError('invalid-input', `two cluster files are named: ${argument} and --file ${flags.file}`, {
-    hint: 'Name only one cluster file.',
+  throw new IchorError('invalid-input', `two cluster files were specified: ${argument} and --file ${flags.file}`, {
+    hint: 'Specify only one cluster file.',
   });
 }
 

@@ -79,9 +79,9 @@ function inOrder(
   order: readonly string[] | undefined,
   hasFolder: boolean,
 ): readonly FleetMember[] {
-  const hint = `Add --order with the clusters that go first. There are: ${namesOf(members)}.`;
+  const hint = `Add --order with the clusters that go first. The clusters are: ${namesOf(members)}.`;
   if (order === undefined && hasFolder && members.length > 1)
-    throw new IchorError('invalid-input', 'the clusters of a folder have no order', { hint });
+    throw new IchorError('invalid-input', 'applying a folder of clusters requires --order', { hint });
   const first = [...new Set(order)].map((name) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined)
@@ -133,8 +133,8 @@ function flagsFor<Flags extends FleetFlags>(flags: Flags, { name, file }: FleetM
 function refuseFlags(flags: FleetFlags): void {
   const given = FOR_ONE_CLUSTER.find((name) => Boolean(Reflect.get(flags, name)));
   if (given !== undefined)
-    throw new IchorError('invalid-input', `--${given} is for one cluster`, {
-      hint: `Name one cluster file, or remove --${given}.`,
+    throw new IchorError('invalid-input', `--${given} works with only one cluster`, {
+      hint: `Specify one cluster file, or remove --${given}.`,
     });
 }
 

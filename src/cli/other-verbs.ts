@@ -2,21 +2,21 @@
 import { shellWord } from '../base/shell-word.ts';
 const EQUIVALENTS: Readonly<Record<string, string>> = {
   upgrade:
-    'Write the new version as `talos:` into the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
+    'Set `talos:` to the new version in the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
   'upgrade-k8s':
-    'Write the new version as `kubernetes:` into the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
+    'Set `kubernetes:` to the new version in the cluster file; `ichor plan` shows the upgrade and `ichor apply` does it.',
   bootstrap: '`ichor apply` bootstraps etcd once, when it is certain that etcd does not exist yet.',
   health: '`ichor status` shows the health of the nodes and of the cluster.',
   'apply-config': '`ichor apply` sends each node its config; `ichor plan` shows what it would do.',
   gen: '`ichor config generate` and `ichor secrets generate` work without a cluster file. With a cluster file, use `ichor render`.',
   machineconfig: '`ichor config patch`, `generate`, `validate` and `migrate` work on machine configs.',
-  validate: '`ichor check` looks at a cluster file, `ichor config validate` at a machine config.',
+  validate: '`ichor check` validates a cluster file, and `ichor config validate` a machine config.',
   service: '`ichor services NODE` lists the services of a node.',
   disks: '`ichor discover` lists machines with their disks.',
   genconfig:
     '`ichor render` prints the configs, `ichor export configs` writes them. A talconfig.yaml becomes a cluster file with `ichor import talhelper`.',
-  gensecret: '`ichor secrets generate` makes the secrets.',
-  gencommand: '`ichor plan` shows the steps, and `ichor apply` does them: there are no commands to copy.',
+  gensecret: '`ichor secrets generate` creates the secrets.',
+  gencommand: '`ichor plan` shows the steps, and `ichor apply` runs them: there are no commands to copy.',
   genurl: '`ichor image urls` prints the installer and every image of the nodes.',
   genschema: 'The JSON Schema of the cluster file is in the package: schema/cluster.schema.json.',
 };
@@ -39,12 +39,12 @@ export function equivalentCommandHint(word: string, group?: string): string | un
 const FLAGS: Readonly<Record<string, string>> = {
   'reset --all': '`ichor destroy` wipes all nodes, and `ichor rebuild` also creates the cluster again.',
   'reset --reboot': 'A reset reboots the node, unless you add --off.',
-  'reset --system-labels-to-wipe': 'Name the volumes after the node: `ichor reset NODE EPHEMERAL`.',
-  'reset --user-disks-to-wipe': 'Name the disks after the node: `ichor reset NODE /dev/sdb`.',
+  'reset --system-labels-to-wipe': 'List the volumes after the node: `ichor reset NODE EPHEMERAL`.',
+  'reset --user-disks-to-wipe': 'List the disks after the node: `ichor reset NODE /dev/sdb`.',
   'reset --wipe-mode': '`ichor reset NODE system-disk` wipes the whole system disk.',
   'reboot --mode':
     'A node enters maintenance mode only without its config: `ichor reset NODE` erases it. For a reboot through the firmware, run `ichor reboot NODE --reboot-mode powercycle`.',
-  'apply --insecure': '`ichor apply` finds out by itself which machines are in maintenance mode.',
+  'apply --insecure': '`ichor apply` detects which machines are in maintenance mode.',
 };
 
 /** What to type instead of a flag that people know from other tools. Undefined for any other flag. */

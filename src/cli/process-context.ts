@@ -38,7 +38,7 @@ export function createProcessContext(): IchorContext {
       process.stderr.write(`${renderFailure(reason)}\n`);
       process.exit(1);
     }
-    interrupt.abort(new IchorError('interrupted', 'the reader of the output has closed it'));
+    interrupt.abort(new IchorError('interrupted', 'the output pipe was closed'));
   };
   return {
     process: {

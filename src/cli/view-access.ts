@@ -41,7 +41,7 @@ export function viewAccess(host: Host, flags: ViewFlags, { host: address }: List
           'refused',
           `the web view is not served at ${address} without TLS: its token would cross the network in the clear`,
           {
-            hint: 'Give --tls-cert and --tls-key, or listen at 127.0.0.1 and use an SSH tunnel. Behind a proxy that terminates TLS, give --insecure-http.',
+            hint: 'Pass --tls-cert and --tls-key, or listen on 127.0.0.1 and use an SSH tunnel. Behind a proxy that terminates TLS, pass --insecure-http.',
           },
         ),
     link(port) {
@@ -74,7 +74,7 @@ function hostName(text: string): string {
 function followTls({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() => TlsFiles) | undefined {
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined)
-    throw new IchorError('invalid-input', '--tls-cert and --tls-key belong together', { hint: 'Give both.' });
+    throw new IchorError('invalid-input', '--tls-cert and --tls-key must be used together', { hint: 'Give both.' });
   const read = (before?: TlsFiles): TlsFiles => {
     const files = {
       cert: readTextFile(resolve(cwd, tlsCert), tlsCert),

@@ -4,7 +4,7 @@ export const viewFlags = {
   tlsCert: {
     kind: 'parsed',
     parse: String,
-    brief: 'Serve with TLS: the certificate and its chain, as PEM. A renewed one is read again',
+    brief: 'Serve with TLS: the certificate and its chain, as PEM. A renewed one is reloaded',
     optional: true,
     placeholder: 'FILE',
   },
@@ -17,7 +17,7 @@ export const viewFlags = {
   allowHost: {
     kind: 'parsed',
     parse: String,
-    brief: 'Further host names of the web view, such as that of a proxy',
+    brief: 'Extra host names of the web view, such as that of a proxy',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',

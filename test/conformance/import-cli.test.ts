@@ -357,7 +357,7 @@ describe('ichor import matchbox', () => {
     const places = JSON.stringify(notes);
     expect(places).toContain('groups/w-13.json');
     expect(places).toContain('groups/w-12.json');
-    expect(places).toContain('anybody who asks');
+    expect(places).toContain('serves it to anyone');
   });
 
   it('without configs it writes the machines, and says what to fill in', async () => {
@@ -555,7 +555,7 @@ it('ichor diff shows what two cluster files come to, value by value, and no secr
   const same = await ichor(['diff', 'a.yaml', 'a.yaml']);
   const other = await ichor(['diff', 'a.yaml', 'b.yaml', '--output', 'json']);
 
-  expect(same).toMatchObject({ code: 0, stdout: 'Both give the same machine configs.\n' });
+  expect(same).toMatchObject({ code: 0, stdout: 'Both files produce the same machine configs.\n' });
   expect(other.code).toBe(2);
   expect(json(other)).toMatchObject({
     differences: [

@@ -137,6 +137,6 @@ describe('a maximum that depends on the disk', () => {
 
 it('cluster.yml is the cluster file where there is no cluster.yaml, and init writes none beside it', async () => {
   expect(await checked(`${SOUND}nmae: x\n`, 'cluster.yml')).toEqual(['error unknown-key']);
-  expect((await folder.run(['init'])).stderr).toContain('cluster.yml exists already');
+  expect((await folder.run(['init'])).stderr).toContain('cluster.yml already exists');
   expect(await checked(SOUND)).toEqual(['warning second-cluster-file']);
 });

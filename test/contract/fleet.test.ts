@@ -75,10 +75,10 @@ test('a folder is checked with a line for each cluster, without its base and pat
 });
 
 test.each([
-  ['apply fleet --yes', 'the clusters of a folder have no order'],
+  ['apply fleet --yes', 'applying a folder of clusters requires --order'],
   ['apply fleet --order test --yes', '--order names test'],
   ['apply fleet --order staging --confirm reboot:cp-1', 'does not say which cluster'],
-  ['plan fleet --node cp-1', '--node is for one cluster'],
+  ['plan fleet --node cp-1', '--node works with only one cluster'],
   ['check fleet/patches', 'has no cluster file'],
 ])('`ichor %s` is refused before anything runs', async (words, message) => {
   expect(await ichor(words, 1)).toContain(message);

@@ -163,7 +163,7 @@ describe('ichor ui', () => {
   test.each([
     ['--listen 0.0.0.0:0', {}, 4, 'without TLS'],
     ['--listen [::]:0', {}, 4, 'without TLS'],
-    [`--tls-cert ${HOME}`, {}, 1, 'belong together'],
+    [`--tls-cert ${HOME}`, {}, 1, 'must be used together'],
     [`--tls-cert ${HOME} --tls-key ${HOME}`, {}, 1, 'are not a certificate and its key'],
     ['--allow-host https://ichor.example', {}, 1, 'is not a host name'],
     ['--interval 1', { ICHOR_UI_TOKEN: 'short' }, 1, 'needs 16 or more'],

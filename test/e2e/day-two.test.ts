@@ -147,7 +147,7 @@ test('a drill reboots a node past the budget, and measures the recovery', async 
   const said = await ichor(0, 'drill node w-1 --yes');
 
   expect(said).toContain('no answer at the endpoint not seen');
-  expect(said).toMatch(/until all was as before \d+ (s|min)/);
+  expect(said).toMatch(/until full recovery \d+ (s|min)/);
   expect(said).not.toContain('drained');
   const journal = readdirSync(`${simulator.world}.state`, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ndjson'))

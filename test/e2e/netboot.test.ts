@@ -150,7 +150,7 @@ describe('ichor export netboot', () => {
     [['--to', 'x', '--server', 'http://nas.lan', '--tftp', 'nas'], '--tftp nas is not an IPv4 address'],
     [
       ['--to', 'x', '--server', 'http://10.0.4.2', '--node', 'w-2'],
-      'no node of cluster.yaml can be told apart at boot',
+      'no node of cluster.yaml can be identified at boot',
     ],
   ])('%j is refused: %s', async (args, why) => {
     const { code, stderr } = await sandbox.run(['export', 'netboot', ...args]);

@@ -88,7 +88,7 @@ describe('one node with a volume for pods', () => {
     const refused = await sandbox.run(['export', 'feature', 'local-path', '--to', 'taken']);
 
     expect([refused.code, refused.stdout]).toEqual([4, '']);
-    expect(refused.stderr).toContain('taken/values.yaml is there already');
+    expect(refused.stderr).toContain('taken/values.yaml already exists');
     expect(readFileSync(sandbox.path('taken', 'values.yaml'), 'utf8')).toBe('mine: true\n');
   });
 

@@ -37,7 +37,7 @@ it.skipIf(!canRun)('the commands of the guide bring a cluster up from the networ
   let said = '';
   shell.stderr.on('data', (piece: Buffer) => {
     said += piece.toString();
-    if (said.includes('waits in maintenance') && shell.stdin.writable) shell.stdin.end('ichor apply --yes\n');
+    if (said.includes('is waiting in maintenance') && shell.stdin.writable) shell.stdin.end('ichor apply --yes\n');
   });
   shell.stdout.resume();
 

@@ -127,7 +127,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
 
   // @proves S4-38
   it('a node that was seen to run from its disk is told to boot that', async () => {
-    await server.waitFor('w-1: is installed and runs');
+    await server.waitFor('w-1: is installed and running');
 
     expect(scriptOf('00:23:24:00:00:11')).toContain('sanboot');
     expect(scriptOf('00:23:24:00:00:11')).not.toContain('vmlinuz');
@@ -135,7 +135,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
 
   it('a node whose disk was wiped boots from the network again when a person says so', async () => {
     server.process.stdin?.write('boot w-1\n');
-    await server.waitFor('w-1: gets Talos from the network');
+    await server.waitFor('w-1: will boot Talos from the network');
 
     expect(scriptOf('00:23:24:00:00:11')).toContain('vmlinuz');
   });

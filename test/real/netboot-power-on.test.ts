@@ -129,7 +129,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
 
   it('a node that is to be installed anew has its disk wiped once, and fetches its config again', async () => {
     server.process.stdin?.write('arm w-1\nreinstall controlplane1\nreinstall w-1\n');
-    await server.waitFor('w-1: its system disk is wiped');
+    await server.waitFor('w-1: its next network boot will wipe');
     await simulator.command({ machine: 'w-1', power: 'off' });
     await simulator.command({ machine: 'w-1', power: 'on' });
 

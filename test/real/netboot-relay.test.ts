@@ -81,7 +81,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot behind a DHCP relay',
   it('gives a machine the address that the file has for it, in the network of its relay', async () => {
     lan.stopDhcp();
     const addresses = '10.0.4.50-10.0.4.99,10.0.9.50-10.0.9.99/24';
-    const said = await bootFar(['--addresses', addresses], 'It gives out the addresses on this network');
+    const said = await bootFar(['--addresses', addresses], 'Ichor leases the addresses on this network');
 
     expect(said).toContain('far-1: has the address 10.0.9.21 from 10.0.4.2');
     expect(said).toContain('far-1: starts Talos in memory');

@@ -48,12 +48,12 @@ function otherMinorAnswers(kind: string, minor: TalosMinor): readonly Answer[] {
   const [first] = known;
   if (first === undefined) return [];
   const isLater = TALOS_MINORS.indexOf(first) > TALOS_MINORS.indexOf(minor);
-  const when = isLater ? `from Talos ${first} on` : `up to Talos ${known.at(-1) ?? first}`;
+  const when = isLater ? `in Talos ${first} and later` : `up to Talos ${known.at(-1) ?? first}`;
   return [
     {
       kind: 'document',
       title: kind,
-      lines: [`A document ${when}; Talos ${minor} refuses it. \`--talos v${first}.0\` shows its fields.`],
+      lines: [`This document exists ${when}; Talos ${minor} rejects it. \`--talos v${first}.0\` shows its fields.`],
     },
   ];
 }

@@ -144,17 +144,17 @@ function featureAnswer(definition: FeatureDefinition, talos: string): Answer {
     ...Object.entries(sysctls).map(([key, value]) => `Sysctl: ${key}=${value}.`),
     ...Object.entries(options).map(
       ([key, { kind, brief, isRequired, values }]) =>
-        `Option ${key} (${isRequired === true ? 'needed, ' : ''}${values === undefined ? kind : values.join(' or ')}): ${brief}.`,
+        `Option ${key} (${isRequired === true ? 'required, ' : ''}${values === undefined ? kind : values.join(' or ')}): ${brief}.`,
     ),
     ...probesOfFeature(definition, example).map((probe) => `Check: ${describeProbe(probe)}.`),
-    ...(manifests?.(example) ?? []).map((object) => `In the cluster, by Ichor: ${objectName(object)}.`),
+    ...(manifests?.(example) ?? []).map((object) => `In the cluster, created by Ichor: ${objectName(object)}.`),
     ...(inCluster === undefined
       ? []
       : [
           `In the cluster, ${addon === undefined ? 'not installed by Ichor' : 'installed with `install: true`'}: ${inCluster}.`,
         ]),
     ...notDone.map((step) => `Not done by Ichor: ${step}.`),
-    ...(definition.files === undefined ? [] : [`Files for that: \`ichor export feature ${name}\`.`]),
+    ...(definition.files === undefined ? [] : [`To export the files: \`ichor export feature ${name}\`.`]),
     ...removal.map((step, index) => `To remove, ${index + 1}: ${step}`),
     ...notes,
   ];

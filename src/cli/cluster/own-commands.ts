@@ -8,7 +8,7 @@ const OWN: Readonly<Record<string, (node: string) => string>> = {
   shutdown: (node) => `\`ichor shutdown ${node}\``,
   rollback: (node) => `\`ichor rollback ${node}\``,
   reset: (node) => `\`ichor reset ${node}\``,
-  upgrade: () => '`ichor apply`, with the version in the file,',
+  upgrade: () => '`ichor apply`, with the new version in the cluster file,',
   bootstrap: () => '`ichor apply`',
 };
 
@@ -30,7 +30,7 @@ export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[
   if (command === undefined || !Object.hasOwn(OWN, command)) return;
   // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
   const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
-  throw new IchorError('refused', `talosctl ${command} does not look at the other nodes first`, {
+  throw new IchorError('refused', `talosctl ${command} does not check the other nodes first`, {
     hint: `${OWN[command]?.(meant)} does the same job with safety checks. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
   });
 }

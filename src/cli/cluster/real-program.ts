@@ -44,7 +44,7 @@ export function isReachableByExternalProgram({ dialer, simulated }: Surroundings
 
 export function refuseSimulated(surroundings: Surroundings, program: string, host: string, port: number): void {
   if (isReachableByExternalProgram(surroundings, host, port)) return;
-  throw new IchorError('refused', `${program} does not know the simulated machines: it would ask real ones`, {
+  throw new IchorError('refused', `${program} cannot reach the simulated machines, and would contact real ones`, {
     hint: 'Start `ichor sim --real-addresses` in a network namespace that has the nodes’ addresses, and run this command there. `ichor logs`, `services` and `events` work with any simulation.',
   });
 }

@@ -106,7 +106,7 @@ function dialogue(
   manner: RunOperationOptions & { readonly scene: Pick<ShownPlan, 'cluster' | 'goal'> },
 ): OperateRequest {
   const show = createPlanPrinter(context, flags);
-  const { withoutTerminal = 'Add --yes, or look at the plan with --dry-run.' } = manner;
+  const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = manner;
   const holding = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();
     return question().finally(release);
@@ -150,7 +150,7 @@ function askConsent(context: IchorContext, consents: readonly Consent[]): Promis
 
 async function askForName(context: IchorContext, cluster: string, consents: readonly Consent[]): Promise<boolean> {
   const nodes = [...new Set(consents.flatMap(({ node }) => node ?? []))].join(', ');
-  say(context, `This ends the cluster ${cluster}${nodes && `, and erases the listed system data of ${nodes}`}.`);
+  say(context, `This destroys the cluster ${cluster}${nodes && `, and erases the listed system data of ${nodes}`}.`);
   const answer = await askForText(context, "Type the cluster's name to continue:");
   if (answer !== cluster) say(context, `That is not ${cluster}.`);
   return answer === cluster;

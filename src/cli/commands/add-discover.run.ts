@@ -53,10 +53,10 @@ export async function nodeFromMachine(
   // Skip the review if --class or --disk is given: the proposal omits them, so it would not match what is written.
   const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
-  if (node === undefined) throw new IchorError('refused', 'the machine was left out, so nothing was written');
+  if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
   if (lacksDisk(node) && flags.disk === undefined)
     throw new IchorError('refused', `${machine.address} has no blank internal disk to install on`, {
-      hint: 'Nothing was written. Name the disk with --disk; `ichor discover` shows the selectors.',
+      hint: 'Nothing was written. Specify the disk with --disk; `ichor discover` shows the selectors.',
     });
   const { role, ...found } = nodeFields(node, { subnet: cluster.network.subnet, talos: cluster.talos });
   if (node.address === machine.address && machine.platform !== 'container') say(context, DHCP_NOTE);
@@ -82,7 +82,7 @@ async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFl
     const found = await findMachines(context, openSurroundings(context, flags), subnet);
     machines.push(...found.machines);
     for (const { address, why } of found.skipped)
-      if (!knownAddresses(cluster).includes(address)) say(context, `${address} is left out: ${why}.`);
+      if (!knownAddresses(cluster).includes(address)) say(context, `${address} was skipped: ${why}.`);
   }
   return machines.filter(({ address, identity }) =>
     cluster.nodes.every((node) => {
@@ -101,7 +101,7 @@ async function chooseMachine(machines: readonly Survey[], prompts: Prompts | und
   if (second === undefined) return first;
   if (prompts === undefined)
     throw new IchorError('invalid-input', `${machines.length} machines wait`, {
-      hint: 'Say which one with --discover --mac MAC.',
+      hint: 'Choose one with --discover --mac MAC.',
     });
   return prompts.select(
     'Which machine?',

@@ -27,7 +27,7 @@ it('a machine is written into the file with its MAC, and what would break the fi
   expect(readFileSync(join(folder, 'cluster.yaml'), 'utf8')).toContain(
     `  new-1: { role: worker, mac: "${MAC}", install: { disk: nvme } }\n`,
   );
-  expect(again.stderr).toContain('has a node new-1 already');
+  expect(again.stderr).toContain('already has a node new-1');
 });
 
 // @proves S4-19

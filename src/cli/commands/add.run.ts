@@ -25,7 +25,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
     !isScanAsked && (name === undefined || flags.mac === undefined) ? await waitingMachines(this, cluster, flags) : [];
   if (name === undefined) return isScanAsked ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
-    throw new IchorError('invalid-input', `${cluster.file} has a node ${name} already`, {
+    throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
       hint: 'Choose another name.',
     });
   const mac = macOf(flags, waiting);
@@ -117,7 +117,7 @@ async function refuseInvalidResult(
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
   throw new IchorError('invalid-input', `${node.name} cannot be added like this: ${wrong.message}`, {
     hint: isDisk
-      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that sets the disk. --discover asks a machine in maintenance mode.'
+      ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that sets the disk. --discover reads the disks of a machine in maintenance mode.'
       : 'Nothing was written.',
   });
 }

@@ -25,7 +25,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       mac: {
         kind: 'parsed',
         parse: String,
-        brief: 'The machine to add (default: the only one that waits)',
+        brief: 'The machine to add (default: the only one waiting)',
         optional: true,
         placeholder: 'MAC',
       },

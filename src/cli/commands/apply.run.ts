@@ -16,7 +16,7 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
   const expected = flags.plan === undefined ? undefined : await readPlanFile(context.cwd, flags.plan);
   await runOperation(context, flags, converge({ nodes }), {
     cluster,
-    withoutTerminal: 'Add --yes, or make a plan with `ichor plan --out FILE` and run it with --plan FILE.',
+    withoutTerminal: 'Add --yes, or save a plan with `ichor plan --out FILE` and run it with --plan FILE.',
     request: { ...optional('expected', expected), protection: protectionOf(flags), submit: flags.submit },
   });
 }

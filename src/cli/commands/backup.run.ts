@@ -29,7 +29,7 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
   say(
     this,
     surroundings.simulated === undefined
-      ? 'warning: this backup is only on this computer. Name a share or a bucket with `backup.to` or --to.'
+      ? 'warning: this backup is only on this computer. Specify a share or a bucket with `backup.to` or --to.'
       : 'Backups of simulated machines stay with the simulation, unless --to gives a destination.',
   );
 }

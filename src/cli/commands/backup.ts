@@ -102,8 +102,8 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
   },
   docs: docsOf(
     BRIEFS.restore,
-    'Before anything is wiped, the backup is verified, is checked against the versions and keys of the control planes, and the present data is saved.',
+    'Before anything is wiped, the backup is verified and checked against the versions and keys of the control planes, and the current data is saved.',
     'Afterwards every node that stayed up is rebooted. Restoring over a running cluster needs `--confirm overwrite:etcd`.',
-    'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, also with --dry-run.',
+    'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, even with --dry-run.',
   ),
 });

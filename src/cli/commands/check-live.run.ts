@@ -92,8 +92,8 @@ export function renderLive({ nodes, hasSecrets }: LiveCheck, colours: Colours): 
           node,
           reached.address,
           hasSecrets
-            ? colours.red('of another cluster')
-            : 'runs a config; without the secrets Ichor cannot tell of which cluster',
+            ? colours.red('in another cluster')
+            : 'runs a config; Ichor needs the secrets to identify its cluster',
         ];
       case 'mistaken':
         return [node, reached.address, colours.red('another machine')];

@@ -84,5 +84,5 @@ function text({ differences, only }: Found, colours: ReturnType<typeof stdoutCol
       ...values.filter((value) => value !== '').map((value) => `    ${value}`),
     );
   }
-  return lines.length === 0 ? 'Both give the same machine configs.' : lines.join('\n');
+  return lines.length === 0 ? 'Both files produce the same machine configs.' : lines.join('\n');
 }

@@ -91,7 +91,7 @@ async function refuseInvalidResult(
   if (!hasErrors(findings) && isAsFound) return;
   throw new IchorError(
     'refused',
-    `the discovered addresses cannot be written into ${cluster.file}: ${errors[0]?.message ?? 'the addresses are not in effect there'}`,
+    `the discovered addresses cannot be written into ${cluster.file}: ${errors[0]?.message ?? 'the edited addresses would not take effect'}`,
     { hint: 'Nothing was written. Correct the file by hand, or free the address on the DHCP server.' },
   );
 }

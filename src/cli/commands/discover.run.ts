@@ -27,7 +27,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
   if (subnet === undefined || ranges.length === 0) throw unscannableSubnetError(subnet);
   if (flags.write && cluster === undefined)
     throw new IchorError('invalid-input', 'there is no cluster file to write into', {
-      hint: 'Name the cluster file with --file.',
+      hint: 'Specify the cluster file with --file.',
     });
   const { clock, dialer } = openSurroundings(this, flags);
   const credentials = await credentialsFor(this, cluster);
@@ -56,10 +56,10 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
 function unscannableSubnetError(subnet: string | undefined): IchorError {
   if (subnet === undefined)
     return new IchorError('invalid-input', 'there is no subnet to search', {
-      hint: 'Give --subnet 192.168.1.0/24, or `network.subnet` in the cluster file.',
+      hint: 'Pass --subnet 192.168.1.0/24, or set `network.subnet` in the cluster file.',
     });
   return ipaddr.IPv4.isValidCIDR(subnet)
-    ? new IchorError('invalid-input', `${subnet} is too large to search, and the file names no address in it`, {
+    ? new IchorError('invalid-input', `${subnet} is too large to search, and the cluster file has no address in it`, {
         hint: 'Pass a smaller range that contains the machines, a /16 at most, with --subnet.',
       })
     : new IchorError('invalid-input', `${subnet} is not an IPv4 network that can be searched`, {

@@ -24,7 +24,7 @@ export async function runDoctorNetboot(
   const cluster = await requireCluster(this, flags.file);
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const own = chooseInterface(cluster, listen?.host);
-  say(this, `Looking at ${own.name}, ${own.address}, for up to 15 seconds …`);
+  say(this, `Checking ${own.name}, ${own.address}, for up to 15 seconds …`);
   const { store } = openSurroundings(this, {});
   const evidence = await gatherNetbootEvidence(this, { cluster, own, port: listen?.port ?? HTTP_PORT, store });
   const checks = judgeNetboot(evidence);
@@ -42,7 +42,7 @@ function explain(context: IchorContext, { output }: DoctorNetbootFlags, words: s
   const found = findNetbootSymptoms(words);
   if (output === 'json') return printJson(context, { symptoms: found });
   if (found.length > 0) return print(context, found.map(renderSymptom).join('\n\n'));
-  throw new IchorError('not-found', `nothing is known of "${words}"`, {
-    hint: `Give a few words exactly as the machine shows them, or one of ${NETBOOT_SYMPTOMS[0]?.id} to ${NETBOOT_SYMPTOMS.at(-1)?.id}.`,
+  throw new IchorError('not-found', `no known symptom matches "${words}"`, {
+    hint: `Pass a few words exactly as the machine shows them, or one of ${NETBOOT_SYMPTOMS[0]?.id} to ${NETBOOT_SYMPTOMS.at(-1)?.id}.`,
   });
 }

@@ -22,7 +22,7 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   if (flags.probe === true && (words.length > 0 || flags.from !== undefined))
     throw new IchorError(
       'invalid-input',
-      '--probe tests a running cluster, so it cannot go with a text or with --from',
+      '--probe tests a running cluster, so it cannot be combined with a message or --from',
       { hint: 'Run `ichor doctor --probe`.' },
     );
   if (words.length > 0) return explainText(this, flags, words.join(' '));
@@ -97,6 +97,6 @@ function explainText(context: IchorContext, { output }: DoctorFlags, text: strin
   const parts = [...rules.map((rule) => renderRule(rule, stdoutColours(context))), ...symptoms.map(renderSymptom)];
   if (parts.length > 0) return printProse(context, parts.join('\n\n'));
   throw new IchorError('not-found', 'the doctor does not know this message', {
-    hint: 'Give the whole line, as it was printed. `ichor doctor` without a text examines the cluster.',
+    hint: 'Pass the whole line, as it was printed. Without a message, `ichor doctor` examines the cluster.',
   });
 }

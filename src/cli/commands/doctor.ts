@@ -81,8 +81,8 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   },
   docs: docsOf(
     'Find out what is wrong with the cluster, why, and what fixes it (the default)',
-    'Reads services, logs, network, disks, etcd and pods, also while Kubernetes or etcd is down. Without --probe it changes nothing.',
-    'With a text it explains that error message, and needs no cluster.',
+    'Reads services, logs, network, disks, etcd and pods, even while Kubernetes or etcd is down. Without --probe it changes nothing.',
+    'Given an error message, it explains it, and needs no cluster.',
     'Exit code 0: no problem, or only warnings. 3: a problem.',
   ),
 });

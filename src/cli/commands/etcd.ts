@@ -26,7 +26,7 @@ const alarms = buildCommand<AlarmsFlags, [], IchorContext>({
   loader: async () => (await import('./etcd.run.ts')).runEtcdAlarms,
   parameters: {
     flags: {
-      clear: { kind: 'boolean', brief: 'End NOSPACE: back up, defragment, disarm, and test a write', default: false },
+      clear: { kind: 'boolean', brief: 'Fix NOSPACE: back up, defragment, disarm, and test a write', default: false },
       ...operationFlags,
     },
     aliases: { f: 'file', y: 'yes', o: 'output' },

@@ -18,7 +18,7 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
     ...cluster.nodes.flatMap(({ hardware }) => hardware),
   ];
   if (!known.includes(name))
-    throw new IchorError('not-found', `${cluster.file} has no feature and no hardware ${JSON.stringify(name)}`, {
+    throw new IchorError('not-found', `${cluster.file} has no feature or hardware profile ${JSON.stringify(name)}`, {
       hint:
         known.length === 0
           ? 'The cluster file lists no features or hardware.'
@@ -43,7 +43,7 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
         const evidence = renderEvidence(condition.evidence, cluster.nodes.length);
         printProse(context, [renderCondition(condition, colours), ...evidence.map((line) => `    ${line}`)].join('\n'));
       }
-      for (const { reason } of steps) print(context, `  \`ichor apply\` has to do: ${reason.fact}`);
+      for (const { reason } of steps) print(context, `  Pending for \`ichor apply\`: ${reason.fact}`);
     }
     if (own.some(({ state }) => state === 'failed')) throw new Exit(3);
   } finally {

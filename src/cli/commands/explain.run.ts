@@ -40,7 +40,7 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
     const nodes = cluster?.nodes.map(({ name }) => name) ?? [];
     throw new IchorError('not-found', `Ichor does not know ${JSON.stringify(term)}`, {
       hint: nodes.includes(term)
-        ? `It is a node: \`ichor explain ${shellWord(term)} PATH\` says where a value of its config comes from.`
+        ? `It is a node: \`ichor explain ${shellWord(term)} PATH\` shows where a value of its config comes from.`
         : '`ichor explain LIST` lists what is known: keys, rules, consents, features, hardware, extensions, arguments or documents.',
     });
   }
@@ -126,7 +126,7 @@ const MERGE_WORDS = {
   replace: 'replaces it',
   append: 'appends to it',
   'by key': 'merges its entries by their key',
-  'own rule': 'merges it by a rule of its own',
+  'own rule': 'merges it by a special rule',
   'field by field': 'merges it field by field',
 } as const;
 

@@ -58,9 +58,9 @@ test.each([
   [[...IMAGE, '--replicas', '0'], 'a number from 1 to 99'],
   [[...IMAGE, '--', '--aply'], 'has no flag --aply'],
   [[...IMAGE, '--', '--listen=0.0.0.0:80'], 'the manifests set --listen'],
-  [[...IMAGE, '--', '--git', 'https://me:hunter2@git.example/ops'], 'has a login in its URL'],
+  [[...IMAGE, '--', '--git', 'https://me:hunter2@git.example/ops'], 'has credentials in its URL'],
   [[...IMAGE, '--', '--webhook', 'slack=https://hooks.example/hunter2'], 'slack webhook'],
-  [['--for', 'systemd', '--replicas', '2'], '--replicas is for Kubernetes'],
+  [['--for', 'systemd', '--replicas', '2'], '--replicas applies only to Kubernetes'],
   [['--for', 'systemd', '--', 'a\nExecStartPre=/bin/true'], 'control character'],
 ])('%j is refused', async (args, why) => {
   const { code, stdout, stderr } = await folder.run(['export', 'deployment', ...args]);

@@ -27,10 +27,10 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
   if (flags.for === 'systemd') return print(this, unitOf(this, flags, words));
   if (image === undefined)
     throw new IchorError('invalid-input', '--image is missing', {
-      hint: 'Ichor publishes no image. Build the Containerfile of its repository, push it, and name it with --image.',
+      hint: 'Ichor publishes no image. Build the Containerfile of its repository, push it, and pass it with --image.',
     });
   if (given.includes('listen'))
-    throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service follow it', {
+    throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service depend on it', {
       hint: 'Remove --listen.',
     });
   const wish = {
@@ -50,7 +50,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
 function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
   const other = (['image', 'namespace', 'replicas', 'volume'] as const).find((name) => flags[name] !== undefined);
   if (other !== undefined)
-    throw new IchorError('invalid-input', `--${other} is for Kubernetes`, {
+    throw new IchorError('invalid-input', `--${other} applies only to Kubernetes`, {
       hint: 'Omit this flag with --for systemd.',
     });
   const kept = ['PATH', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME'];
@@ -69,8 +69,8 @@ function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: read
 /** Validates the arguments for `ichor watch`, and returns the flag names. Otherwise a typo would show up only as a crash loop. */
 function flagsAmong(words: readonly string[]): readonly string[] {
   if (words.some((word) => /:\/\/[^/]*:[^/]*@|https?:\/\/[^/]*@/.test(word)))
-    throw new IchorError('invalid-input', 'an argument of `ichor watch` has a login in its URL', {
-      hint: 'Others can read a command line. Give the login in ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
+    throw new IchorError('invalid-input', 'an argument of `ichor watch` has credentials in its URL', {
+      hint: 'Other users can read a command line. Set the credentials in ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
     });
   const names = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []);
   const camel = (name: string): string => name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -98,7 +98,7 @@ function introduction({ namespace, mountsFiles, mountsSshKey, volume }: Deployme
       : []),
     ...(mountsSshKey
       ? [
-          "# - the key for Git, and the server's",
+          "# - the SSH key for Git, and the server's host key",
           `${create} ${SSH_SECRET} --from-file identity=KEY --from-file known_hosts`,
         ]
       : []),

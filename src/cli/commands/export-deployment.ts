@@ -37,7 +37,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       replicas: {
         kind: 'parsed',
         parse: (text) => Number(matching(/^[1-9]\d?$/, 'a number from 1 to 99')(text)),
-        brief: 'How many pods divide the clusters (default: 2)',
+        brief: 'How many pods share the clusters (default: 2)',
         optional: true,
         placeholder: 'COUNT',
       },

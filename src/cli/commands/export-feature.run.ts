@@ -59,7 +59,7 @@ const MADE_BY = '# Written by `ichor export feature';
 function textOf(feature: string, { name, use, document }: FeatureFile): string {
   const head = [
     `# ${name}: ${use}.`,
-    `${MADE_BY} ${feature}\`: write it again when its nodes or their volumes change, and not by hand.`,
+    `${MADE_BY} ${feature}\`: do not edit. Export it again when its nodes or their volumes change.`,
   ];
   return `${head.join('\n')}\n${stringify(document, { lineWidth: 0, aliasDuplicateObjects: false })}`;
 }
@@ -67,7 +67,7 @@ function textOf(feature: string, { name, use, document }: FeatureFile): string {
 /** Refuses to overwrite a file that Ichor did not write, as may exist in a GitOps repository. */
 function refuseForeign(path: string, shown: string): void {
   if (!existsSync(path) || readTextFile(path, shown).includes(MADE_BY)) return;
-  throw new IchorError('refused', `${shown} is there already, and was not written by Ichor`, {
+  throw new IchorError('refused', `${shown} already exists, and was not written by Ichor`, {
     hint: 'Nothing was written. Choose another folder, or move the file away.',
   });
 }

@@ -13,8 +13,8 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
   const cluster = await requireCluster(this, namedFile(flags, argument) ?? defaultFile(this.cwd));
   const recipe = recipesOf(cluster).find(({ name }) => name === 'gitops');
   if (recipe === undefined)
-    throw new IchorError('invalid-input', `${cluster.file} names no GitOps tool`, {
-      hint: 'Write `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` in the cluster file.',
+    throw new IchorError('invalid-input', `${cluster.file} specifies no GitOps tool`, {
+      hint: 'Set `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` in the cluster file.',
     });
   const folder = resolve(this.cwd, flags.to);
   const files = addonFiles(recipe, (place) =>

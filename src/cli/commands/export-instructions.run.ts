@@ -40,8 +40,8 @@ function renewed(path: string, { to = '', append }: ExportInstructionsFlags, tex
   const after = replaceInstructions(before, text);
   if (after !== undefined) return after;
   if (append) return `${before.trimEnd()}\n\n${text}`;
-  throw new IchorError('refused', `${to} exists already, and this command did not write it`, {
-    hint: 'Add --append to put the instructions at its end, or name another file.',
+  throw new IchorError('refused', `${to} already exists, and this command did not write it`, {
+    hint: 'Add --append to put the instructions at its end, or choose another file.',
   });
 }
 

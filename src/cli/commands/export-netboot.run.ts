@@ -34,7 +34,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   );
   const left = selected.filter((node) => !nodes.includes(node)).map(({ name }) => name);
   if (nodes.length === 0)
-    throw new IchorError('invalid-input', `no node of ${cluster.file} can be told apart at boot`, {
+    throw new IchorError('invalid-input', `no node of ${cluster.file} can be identified at boot`, {
       hint: 'Give each node its `mac`: `ichor discover` lists those of machines in maintenance.',
     });
   const server = serverOf(flags, nodes);
@@ -49,7 +49,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     if (config.length > 0 && image.secureboot)
       say(
         this,
-        `warning: ${node.name} boots with Secure Boot, which takes no arguments from outside: write the arguments from \`ichor serve config\` into its image.kernelArgs`,
+        `warning: ${node.name} boots with Secure Boot, which ignores external kernel arguments: add the arguments from \`ichor serve config\` to its image.kernelArgs`,
       );
     targets.push(
       flags.download ? await placeFiles(folder, await fetchTarget(node)) : bootTarget(node, image, { config }),
@@ -99,7 +99,7 @@ async function warn(
     for (const { old, exported, by } of sameMachines(files, await readOtherMatchboxGroups(folder, files)))
       say(
         context,
-        `warning: ${join(flags.to, old)} was there before and chooses the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,
+        `warning: ${join(flags.to, old)} already exists and selects the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,
       );
   for (const name of left)
     say(
@@ -107,7 +107,8 @@ async function warn(
       `warning: ${name} has neither mac nor uuid${flags.for === 'matchbox' ? ' nor serial' : ''}: nothing is served to it`,
     );
   for (const { kind, path, why } of new PublicFolder(folder).withheld())
-    if (kind === 'keys') say(context, `warning: ${join(flags.to, path)} ${why}: anybody who asks the server gets it`);
+    if (kind === 'keys')
+      say(context, `warning: ${join(flags.to, path)} ${why}: anyone who can reach the server can download it`);
   if (server.startsWith('https:'))
     say(context, `warning: ${server}: iPXE does not support HTTPS on BIOS, or in builds from before 2026`);
 }
@@ -116,10 +117,7 @@ async function warn(
 async function configServerArguments(context: IchorContext, cluster: Cluster, url: string): Promise<readonly string[]> {
   const origin = serverOrigin(url, '--config-server');
   if (origin.startsWith('http:')) {
-    say(
-      context,
-      `warning: ${origin} does not use TLS: anybody who listens on the network reads the keys of the cluster`,
-    );
+    say(context, `warning: ${origin} does not use TLS: anyone on the network can read the keys of the cluster`);
     return configArguments(origin);
   }
   return configArguments(origin, decodePem((await openBundle(context, cluster)).certs.os.crt));
@@ -144,11 +142,11 @@ function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string
     'invalid-input',
     only === undefined
       ? 'Ichor does not know where the machines will find these files'
-      : `the nodes name several servers: ${named.join(', ')}`,
+      : `the nodes use different boot servers: ${named.join(', ')}`,
     {
       hint:
         only === undefined
-          ? 'Add --server http://HOST:PORT, or write `boot: {server: …}` into the cluster file.'
+          ? 'Add --server http://HOST:PORT, or set `boot: {server: …}` in the cluster file.'
           : 'Export each server’s nodes separately with --node, or choose one server with --server.',
     },
   );

@@ -6,7 +6,7 @@ import type { ExportReservationsFlags } from './export.ts';
 
 export async function runExportReservations(this: IchorContext, flags: ExportReservationsFlags): Promise<void> {
   const { leases, left } = fixedLeases(await requireCluster(this, flags.file));
-  for (const name of left) say(this, `warning: ${name} is left out: the file has no MAC or no address for it`);
+  for (const name of left) say(this, `warning: ${name} was skipped: the cluster file has no MAC or no address for it`);
   if (flags.output === 'json') return printJson(this, { reservations: leases, left });
   print(this, renderReservations(flags.for, leases));
 }

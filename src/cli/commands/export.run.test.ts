@@ -59,7 +59,7 @@ it('a machine without a MAC is in the matchbox groups, and missing by name in th
   );
 
   expect(code, stderr).toBe(0);
-  expect(stderr).toContain('groups/old.json was there before and chooses the same machine as groups/w-1.json');
+  expect(stderr).toContain('groups/old.json already exists and selects the same machine as groups/w-1.json');
   expect(JSON.parse(read('matchbox', 'groups', 'w-1.json')).selector).toEqual({ serial: 'SN-1' });
   for (const file of readdirSync(join(folder, 'matchbox', 'dhcp')))
     expect(read('matchbox', 'dhcp', file)).toContain('w-1 is missing here');

@@ -27,7 +27,7 @@ export async function runImportConfigs(this: IchorContext, flags: ImportConfigsF
 export const VERSIONS_UNVERIFIED_NOTE: ImportNote = {
   kind: 'check',
   place: 'talos, image',
-  what: 'as the configs name them',
+  what: 'taken from the configs',
   reason:
     'an upgrade does not rewrite a config. If `ichor plan` shows an upgrade, use `ichor import cluster`, which asks the nodes',
 };
@@ -60,7 +60,7 @@ export async function refuseUnwritable(context: IchorContext, flags: ImportConfi
   refuseExisting(context, flags);
   if (flags.secretsTo !== undefined) await refuseUnprotected(context, { file: flags.secretsTo, age: flags.age });
   else if (flags.age !== undefined)
-    throw new IchorError('invalid-input', '--age is given, and no secrets are written', {
+    throw new IchorError('invalid-input', '--age has no effect without --secrets-to', {
       hint: 'Add --secrets-to secrets.sops.yaml.',
     });
 }
@@ -68,7 +68,7 @@ export async function refuseUnwritable(context: IchorContext, flags: ImportConfi
 function bundleNote(missing: string | undefined): ImportNote {
   const reason =
     missing === undefined
-      ? 'the secrets are not in the cluster file; --secrets-to takes them out of the configs as a bundle'
+      ? 'the secrets are not in the cluster file; --secrets-to extracts them from the configs as a bundle'
       : `put the cluster’s own bundle at this path, because these configs do not hold all of it: ${missing}`;
   return { kind: 'check', place: 'secrets', what: DEFAULT_SECRETS, reason };
 }

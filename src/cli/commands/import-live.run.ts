@@ -45,20 +45,21 @@ export async function runImportLive(
   const running = await askNode(this, flags, node, async ({ session }): Promise<Running> => {
     const options = { signal: this.signal };
     // A config applied in try mode may be a mistake that the node is about to roll back.
-    await refuseDuringTry({ name: node, session, options }, 'nothing of it is taken into the file');
+    await refuseDuringTry({ name: node, session, options }, 'nothing is imported from it');
     const active = await readActiveMachineConfig(session, options);
     if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };
   });
   // `askNode` has already validated the file.
   const { cluster } = await loadFile(this, flags.file);
-  if (cluster === undefined) throw new IchorError('invalid-input', 'the cluster file has changed meanwhile');
+  if (cluster === undefined)
+    throw new IchorError('invalid-input', 'the cluster file changed while the node was being read');
   const bundle = await sampleBundle(cluster.talos, this.random);
   const found = await differencesOf(this, { cluster, bundle, running });
   const chosen = names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => named(found, name, node));
   const taken = chosen.filter((difference) => !patchText(running, [difference]).includes(SECRET));
   for (const difference of chosen.filter((one) => !taken.includes(one)))
-    say(this, `${nameOf(difference)} is left out, because it is secret or may be. Write it by hand, as a reference.`);
+    say(this, `${nameOf(difference)} was skipped, because it may be secret. Add it by hand, as a secret reference.`);
   if (taken.length === 0) {
     say(
       this,

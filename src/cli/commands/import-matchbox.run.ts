@@ -22,13 +22,13 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
   const folder = resolve(this.cwd, path);
   if (!existsSync(join(folder, 'groups')) || !statSync(join(folder, 'groups')).isDirectory())
     throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
-      hint: suggestImporter(folder, 'matchbox') ?? 'Name the folder that matchbox has as -data-path.',
+      hint: suggestImporter(folder, 'matchbox') ?? 'Specify the folder that matchbox uses as -data-path.',
     });
   const read = readMatchbox(['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name)));
   const found = new Map(read.machines.map((machine) => [machine, configOf(folder, machine)]));
   const configs = [...found.values()].filter((config) => config !== undefined);
   if (!configs.some(({ role }) => role === 'controlplane')) {
-    const notCompared = `the profiles point to no config of a control plane. ${FROM_NODES}`;
+    const notCompared = `the profiles point to no control plane config. ${FROM_NODES}`;
     return reportDraft(this, flags, { ...draftMachines(read), secrets: read.secrets, notCompared });
   }
   const served = read.machines.filter((machine) => found.get(machine) !== undefined);
@@ -59,7 +59,7 @@ function servedConfigs(paths: readonly string[]): readonly ImportNote[] {
     place,
     what: 'a machine config',
     reason:
-      'matchbox gives it to anybody who asks, with the cluster’s keys in it: remove it once Ichor manages the nodes, and rotate the secrets',
+      'matchbox serves it to anyone, including the cluster’s keys: remove it once Ichor manages the nodes, and rotate the secrets',
   }));
 }
 

@@ -7,5 +7,5 @@ import type { ImportFlags } from './import.ts';
 
 export async function runImportNodes(this: IchorContext, flags: ImportFlags, file: string): Promise<void> {
   const draft = importNodes(await readInput(this, file), file);
-  await reportDraft(this, flags, { ...draft, notCompared: `a list of machines does not hold them. ${FROM_NODES}` });
+  await reportDraft(this, flags, { ...draft, notCompared: `a list of machines contains no configs. ${FROM_NODES}` });
 }

@@ -139,7 +139,9 @@ export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags):
 export function refuseExisting(context: IchorContext, flags: ImportFlags): void {
   const file = namedFileOf(flags.to);
   if (file !== undefined && !flags.force && existsSync(resolve(context.cwd, file)))
-    throw new IchorError('refused', `${file} exists already`, { hint: 'Give another name with --to, or --force.' });
+    throw new IchorError('refused', `${file} already exists`, {
+      hint: 'Choose another path with --to, or overwrite with --force.',
+    });
 }
 
 const TITLES = {
@@ -158,7 +160,7 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   if (notCompared !== undefined) lines.push('', `Not compared with the old configs: ${notCompared}`);
   for (const isSame of [false, true]) {
     const some = differences.filter(({ isSameMeaning }) => isSameMeaning === isSame);
-    const title = isSame ? 'Differs in the machine configs and means the same:' : 'Differs in the machine configs:';
+    const title = isSame ? 'Differs in the machine configs, but is equivalent:' : 'Differs in the machine configs:';
     if (some.length > 0) lines.push('', title, ...grouped(some));
   }
   if (differences.length === 0 && notCompared === undefined)

@@ -108,7 +108,7 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
 }
 
 function existsAlready(file: string): IchorError {
-  return new IchorError('refused', `${file} exists already`, {
+  return new IchorError('refused', `${file} already exists`, {
     hint: 'Ichor never overwrites secrets. Move the file away, or import into another folder.',
   });
 }

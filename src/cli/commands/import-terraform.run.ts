@@ -16,12 +16,12 @@ export async function runImportTerraform(this: IchorContext, flags: ImportConfig
   const owned = state.owned.map((place): ImportNote => ({
     kind: 'check',
     place,
-    what: 'a resource of Terraform',
-    reason: 'take it out of the state before the next `terraform apply`',
+    what: 'a Terraform resource',
+    reason: 'remove it from the state before the next `terraform apply`',
   }));
   const report = await writeImport(this, flags, {
     configs,
-    source: 'the state of Terraform',
+    source: 'the Terraform state',
     schematicTexts: state.schematics,
     // Only JSON output lists Terraform's resources as notes. The text report prints them as commands at the end.
     notes: [...notes, ...(flags.output === 'json' ? owned : []), VERSIONS_UNVERIFIED_NOTE],

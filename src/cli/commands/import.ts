@@ -98,7 +98,7 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       context: textFlag('The context of the talosconfig (default: the current one)', 'NAME'),
       endpoints: listFlag('Control planes to ask, in place of those of the talosconfig', 'ADDRESS'),
       nodes: listFlag('More nodes, which neither Talos nor Kubernetes lists', 'ADDRESS'),
-      skipUnreachable: { kind: 'boolean', brief: 'Leave out nodes that do not answer', default: false },
+      skipUnreachable: { kind: 'boolean', brief: 'Skip nodes that do not answer', default: false },
       proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
       proxmoxFingerprint: textFlag('The fingerprint of a self-signed Proxmox certificate', 'SHA256'),
       to: textFlag('Write the cluster file here; - prints it (default: cluster.yaml)', 'FILE'),

@@ -30,7 +30,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const surroundings = openSurroundings(context, flags);
   say(context, `Looking for machines in maintenance mode in ${subnet} …`);
   const { machines, skipped } = await findMachines(context, surroundings, subnet);
-  for (const { address, why } of skipped) say(context, `${address} is left out: ${why}.`);
+  for (const { address, why } of skipped) say(context, `${address} was skipped: ${why}.`);
   if (machines.length > 0) say(context, `\n${renderSurveys(machines)}\n`);
   requireCount(machines.length, flags);
 
@@ -56,7 +56,7 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
   if (subnet === undefined)
     throw wrong('--discover needs the subnet of the machines', 'Add --subnet, such as --subnet 192.168.1.0/24.');
   if (workers > 0)
-    throw wrong('--workers does not go with --discover', 'Every machine beyond --control-planes becomes a worker.');
+    throw wrong('--workers cannot be used with --discover', 'Every machine beyond --control-planes becomes a worker.');
   if (yes && machines === undefined)
     throw wrong(
       '--yes needs --machines N',
@@ -74,19 +74,19 @@ function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Recor
     throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
   if (existsSync(resolve(cwd, file))) throw fileExists(file);
   if (existsSync(resolve(cwd, secrets)))
-    throw new IchorError('refused', `${secrets} exists already, and may belong to another cluster`, {
+    throw new IchorError('refused', `${secrets} already exists, and may belong to another cluster`, {
       hint: 'Run this in another folder, or remove that file if no cluster uses it.',
     });
 }
 
 function requireCount(found: number, { machines: expected, subnet }: InitFlags): void {
   if (found === 0)
-    throw new IchorError('unreachable', `no machine waits in maintenance mode in ${subnet}`, {
+    throw new IchorError('unreachable', `no machine is waiting in maintenance mode in ${subnet}`, {
       hint: 'Boot the machines from a Talos image; their consoles show their addresses. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
     });
   if (expected !== undefined && found !== expected)
     throw new IchorError('refused', `--machines is ${expected}, but the scan of ${subnet} found ${found}`, {
-      hint: 'Nothing was written. Wait for missing machines to boot, or run this without --yes and --machines to leave some out.',
+      hint: 'Nothing was written. Wait for missing machines to boot, or run this without --yes and --machines to skip some.',
     });
 }
 
@@ -104,12 +104,12 @@ async function acceptProposal(
   const diskless = nodes.filter(lacksDisk).map(({ address }) => address);
   if (diskless.length > 0)
     throw new IchorError('refused', `there is no blank internal disk to install on in ${diskless.join(', ')}`, {
-      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk with data, or to leave the machine out.',
+      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk with data, or to skip the machine.',
     });
   await check(proposal);
   if (vip !== undefined && (await isInUse(vip)))
     throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
-      hint: 'Nothing was written. Give --vip a free address.',
+      hint: 'Nothing was written. Set --vip to a free address.',
     });
   say(context, `${renderProposals(nodes)}\n`);
   if (vip === undefined && nodes[1]?.role === 'controlplane')

@@ -80,8 +80,8 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.init,
-    'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It makes an age key if you have none. Next, run `ichor apply`.',
-    '--yes needs --machines, takes only blank disks, and sets a VIP only from --vip.',
+    'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
+    '--yes needs --machines, uses only blank disks, and sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
     'It never overwrites a cluster file, secrets or a key. Editors validate and complete the file by cluster.schema.json, which is written beside it.',
   ),

@@ -21,7 +21,7 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
   requireNames(cluster, names);
   const surroundings = openSurroundings(this, flags);
   const { observation, unread } = flags.offline
-    ? { unread: '--offline asks no node' }
+    ? { unread: '--offline does not contact nodes' }
     : await observe(this, { cluster, surroundings, at: flags.at });
   const all = await withPublishedReleases(this, surroundings, componentsOf(cluster, observation), flags.offline);
   const judged = all
@@ -57,7 +57,7 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
   const unknown = names.find((name) => !known.has(name));
   if (unknown !== undefined)
     throw new IchorError('invalid-input', `${cluster.file} has no component ${unknown}`, {
-      hint: `The components are ${[...known].join(', ')}. Name another cluster file with --file.`,
+      hint: `The components are ${[...known].join(', ')}. Specify another cluster file with --file.`,
     });
 }
 

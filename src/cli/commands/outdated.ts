@@ -20,7 +20,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
       patch: { kind: 'boolean', brief: 'Count and write only patch releases', default: false },
       offline: {
         kind: 'boolean',
-        brief: 'Use no network or secrets, only the versions known from before',
+        brief: 'Use no network or secrets, only previously known versions',
         default: false,
       },
       ...worldFlag,
@@ -39,6 +39,6 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
   docs: docsOf(
     BRIEFS.outdated,
     'For each it shows what runs, what the file says, the newest patch release, and the newest version that fits the others. It never changes the cluster.',
-    'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would give the file an error.',
+    'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make the file invalid.',
   ),
 });

@@ -123,9 +123,9 @@ test('a renamed worker that is known only by its serial number gets its new tain
 test.each([
   [['--offline', '--since', 'HEAD', '--prune'], 'needs the running nodes'],
   [['--offline'], 'needs --observation FILE or --since REVISION'],
-  [['--since', 'HEAD'], 'are for --offline'],
+  [['--since', 'HEAD'], 'require --offline'],
   [['--offline', '--since', 'HEAD', '--out', 'plan.json'], 'cannot be applied'],
-  [['--offline', '--since=--output=x'], 'knows no revision'],
+  [['--offline', '--since=--output=x'], 'cannot find the revision'],
   [['--offline', '--observation', 'cluster.yaml'], 'is not an observation'],
 ])('%j is refused', async (args, why) => {
   const { code, stderr } = await ichor('plan', ...args);

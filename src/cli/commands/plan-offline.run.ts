@@ -87,12 +87,12 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
 function refuseFlags({ observation, since, out, prune }: PlanFlags): void {
   if (prune) throw new IchorError('invalid-input', '--prune needs the running nodes', { hint: 'Leave --offline out.' });
   if ((observation === undefined) === (since === undefined))
-    throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, and not both', {
+    throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, but not both', {
       hint: '`ichor status --out FILE` writes an observation.',
     });
   if (out !== undefined)
-    throw new IchorError('invalid-input', 'a plan that was made offline cannot be applied', {
-      hint: 'Leave --offline out to save a plan with --out.',
+    throw new IchorError('invalid-input', 'an offline plan cannot be applied', {
+      hint: 'Omit --offline to save a plan with --out.',
     });
 }
 
@@ -112,7 +112,7 @@ async function earlierRevision(
     const [first] = loaded.findings.filter(({ severity }) => severity === 'error');
     throw new IchorError(
       'invalid-input',
-      `${cluster.file} cannot be read at ${since}: ${first?.message ?? 'it was not there'}`,
+      `${cluster.file} cannot be read at ${since}: ${first?.message ?? 'it did not exist'}`,
     );
   }
   const before = asConfigured(loaded.cluster);
@@ -139,12 +139,12 @@ function textAt({ cwd }: IchorContext, revision: string, path: string): string |
     spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 });
   const known = git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
   if (known.error !== undefined)
-    throw new IchorError('not-found', 'there is no git, which is needed to read a revision of the file', {
+    throw new IchorError('not-found', 'git was not found; it is needed to read a revision of the cluster file', {
       cause: known.error,
     });
   if (known.status !== 0)
-    throw new IchorError('not-found', `Git knows no revision ${JSON.stringify(revision)} here`, {
-      hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then name `FETCH_HEAD`.',
+    throw new IchorError('not-found', `Git cannot find the revision ${JSON.stringify(revision)} here`, {
+      hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then pass `FETCH_HEAD`.',
     });
   const shown = git('show', `${String(known.stdout).trim()}:./${path}`);
   return shown.status === 0 ? String(shown.stdout) : undefined;

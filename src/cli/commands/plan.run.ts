@@ -27,7 +27,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   const context = withDeferredWarnings(this, flags);
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
-    throw new IchorError('invalid-input', '--observation, --since and --until are for --offline', {
+    throw new IchorError('invalid-input', '--observation, --since and --until require --offline', {
       hint: 'Add --offline, or omit these flags to plan against the running machines.',
     });
   const cluster = await requireClusterAndWarn(context, flags.file);
@@ -98,7 +98,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
 }
 
 function notComparedText(places: readonly string[]): string {
-  return `Not compared, since they are secret or may be: ${places.map((place) => `\`${place}\``).join(', ')}.`;
+  return `Not compared, because they may be secret: ${places.map((place) => `\`${place}\``).join(', ')}.`;
 }
 
 /** Chooses the exit code. An empty plan is not a success if no node answered or errors excluded nodes. */
@@ -115,7 +115,7 @@ function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): n
 function planWithoutSecrets(cluster: Cluster): IchorError {
   return new IchorError(
     'refused',
-    `there is no secrets bundle ${cluster.secrets}: a plan that is run later needs the secrets that it was made with`,
+    `there is no secrets bundle ${cluster.secrets}: a saved plan needs the secrets that it was created with`,
     { hint: 'Create the bundle with `ichor secrets generate`, or plan without --out.' },
   );
 }

@@ -74,7 +74,7 @@ const cycle = buildCommand<CutFlags, [string], IchorContext>({
   parameters: { flags: cutFlags, aliases, positional },
   docs: docsOf(
     'Cut the power, wait, and power on again',
-    'The machine stays off for `power.offTime`. The command ends when Talos answers from another boot.',
+    'The machine stays off for `power.offTime`. The command ends when Talos answers after the reboot.',
     GUARDS,
   ),
 });
@@ -110,7 +110,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Restart a machine, and choose what it boots once',
-    'The command ends when Talos answers. Then, and also when it fails, the boot override is cleared and the ISO is ejected.',
+    'The command ends when Talos answers. Then, even after a failure, the boot override is cleared and the ISO is ejected.',
     GUARDS,
   ),
 });

@@ -45,9 +45,13 @@ export interface ShutdownFlags extends OperationFlags {
 export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorContext>({
   loader: runs(({ shutdown, shutdownAll }, { all, force }: ShutdownFlags, node) => {
     if (all === (node !== undefined))
-      throw new IchorError('invalid-input', all ? `both ${node} and --all are given` : 'no node is named', {
-        hint: 'Name one node, or give --all for the whole cluster.',
-      });
+      throw new IchorError(
+        'invalid-input',
+        all ? `${node} and --all cannot be used together` : 'no node was specified',
+        {
+          hint: 'Specify one node, or --all for the whole cluster.',
+        },
+      );
     return node === undefined ? shutdownAll() : shutdown({ node, force });
   }),
   parameters: {

@@ -10,7 +10,7 @@ import type { RebuildFlags } from './rebuild.ts';
 export async function runRebuild(this: IchorContext, flags: RebuildFlags): Promise<void> {
   const { node, keep = [], wipeDisk, again, submit } = flags;
   if (node !== undefined && keep.length > 0)
-    throw new IchorError('invalid-input', '--keep and --node exclude each other', {
+    throw new IchorError('invalid-input', '--keep and --node cannot be used together', {
       hint: '--node rebuilds one machine, and keeps all others.',
     });
   const cluster = await requireCluster(this, flags.file);

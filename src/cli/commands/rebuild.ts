@@ -51,7 +51,7 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
         optional: true,
         variadic: ',',
       },
-      again: { kind: 'boolean', brief: 'Also wipe what an unfinished rebuild has made', default: false },
+      again: { kind: 'boolean', brief: 'Also wipe what an unfinished rebuild created', default: false },
       submit: {
         kind: 'boolean',
         brief: 'Submit the schematics to the Image Factory, and wait for the images',
@@ -64,7 +64,7 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
     BRIEFS.rebuild,
     'Bare metal loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
     'backup and the Secrets under `keep`, and checks images, permissions, and that each node can return to maintenance mode. It then continues as `ichor apply`.',
-    'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is rebuilt already.',
+    'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is already rebuilt.',
   ),
 });
 

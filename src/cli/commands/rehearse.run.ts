@@ -208,7 +208,7 @@ async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: St
   if (!(await isWaiting())) return;
   say(
     context,
-    'The spec says `cni: none`: a CNI is now put on the simulated machines from outside, as you or GitOps would.\n',
+    'The cluster file has `cni: none`, so the rehearsal now installs a CNI on the simulated machines, as you or GitOps would.\n',
   );
   installCni();
   const deadline = monotonic(clock) + CNI_TIMEOUT_MS;
@@ -220,7 +220,7 @@ function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: Rehe
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
     context,
-    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are made for this run and thrown away.\n`,
+    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are generated for this run and discarded.\n`,
   );
 }
 
@@ -228,7 +228,7 @@ function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: Rehe
 function createdVmsText({ nodes }: Cluster): string {
   const made = nodes.filter(({ proxmox }) => proxmox?.api !== undefined).length;
   if (made === 0) return '';
-  return `; ${made === nodes.length ? 'all' : made} of them are virtual, and made on a simulated Proxmox VE first`;
+  return `; ${made === nodes.length ? 'all' : made} of them are virtual, and are created on a simulated Proxmox VE first`;
 }
 
 /** The machines that Ichor can power on. They start powered off, like new hardware. */
@@ -252,16 +252,16 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   const left = [
     'firmware and boot media',
     'image downloads',
-    'real disks and drivers (a disk is made up to hold its volumes, unless its selector has a size)',
+    'real disks and drivers (a simulated disk is sized to fit its volumes, unless its selector has a size)',
   ];
-  if (createdVmsText(cluster) !== '') left.push('storages, bridges, rights and locks of your Proxmox VE');
+  if (createdVmsText(cluster) !== '') left.push('storages, bridges, permissions and locks of your Proxmox VE');
   if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
   if (asConfigured(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
   if (cluster.features.length > 0)
     left.push(
-      `what ${cluster.features.map((feature) => feature.name).join(', ')} do (their services, their parts in the cluster)`,
+      `the behaviour of ${cluster.features.map((feature) => feature.name).join(', ')} (services and in-cluster components)`,
     );
-  if (cluster.gitops !== undefined) left.push('what Git holds');
+  if (cluster.gitops !== undefined) left.push('the contents of your Git repository');
   say(
     context,
     `\nThat was SIMULATED: no machine and nothing on your network was touched. Not rehearsed: ${left.join(', ')}.`,

@@ -19,7 +19,7 @@ import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { secretsInPatches } from '../../spec/lint/secrets.ts';
 
-const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs all the same';
+const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs despite these errors';
 
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
   if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to FOLDER');

@@ -49,7 +49,7 @@ async function unpackFiles(
   const file = archive?.manifest.clusterFile;
   if (archive === undefined || file === undefined)
     throw new IchorError('not-found', `there is no cluster file here, and ${path} holds none`, {
-      hint: 'Run this in the folder with the cluster file and its secrets bundle, or name the file with --file.',
+      hint: 'Run this in the folder with the cluster file and its secrets bundle, or specify the file with --file.',
     });
   const written = await unpackProject(archive, context.cwd);
   if (written.length > 0) say(context, `Unpacked from the backup: ${written.join(', ')}.`);

@@ -55,15 +55,19 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
 function advertisedHost({ url, insecureHttp }: ServeConfigFlags, listening: string): string {
   if (url === undefined) {
     if (listening !== '0.0.0.0' && listening !== '::') return listening;
-    throw new IchorError('invalid-input', `--listen ${listening} does not say how the machines reach this server`, {
-      hint: 'Add --url https://HOST:PORT, or listen at the address that they see.',
+    throw new IchorError('invalid-input', `--listen ${listening} is not an address that machines can connect to`, {
+      hint: 'Add --url https://HOST:PORT, or listen on an address that the machines can reach.',
     });
   }
   const origin = new URL(serverOrigin(url, '--url'));
   if (origin.protocol === (insecureHttp ? 'http:' : 'https:')) return origin.hostname.replace(/^\[|\]$/g, '');
-  throw new IchorError('invalid-input', `--url ${url} does not go with ${insecureHttp ? '--insecure-http' : 'TLS'}`, {
-    hint: insecureHttp ? 'Write http://HOST:PORT.' : 'Write https://HOST:PORT; plain HTTP needs --insecure-http.',
-  });
+  throw new IchorError(
+    'invalid-input',
+    `--url ${url} cannot be used with ${insecureHttp ? '--insecure-http' : 'TLS'}`,
+    {
+      hint: insecureHttp ? 'Write http://HOST:PORT.' : 'Write https://HOST:PORT; plain HTTP needs --insecure-http.',
+    },
+  );
 }
 
 interface Introduction {

@@ -73,8 +73,7 @@ export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs
 }
 
 const ORDERED = {
-  boot: (name: string) =>
-    `${name}: gets Talos from the network when it starts the next time. Nothing on its disk changes.`,
+  boot: (name: string) => `${name}: will boot Talos from the network at its next start. Nothing on its disk changes.`,
   reinstall: (name: string) =>
-    `${name}: its system disk is wiped when it boots from the network the next time, and it is installed anew. Restart the machine, and choose network boot in its firmware. \`boot ${name}\` cancels the wipe.`,
+    `${name}: its next network boot will wipe the system disk and reinstall Talos. Restart the machine, and choose network boot in its firmware. \`boot ${name}\` cancels the wipe.`,
 };

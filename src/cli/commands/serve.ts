@@ -161,7 +161,7 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
     'Your DHCP server keeps leasing addresses. Ichor tells BIOS and UEFI machines what to boot, by PXE or HTTP boot. They start Talos in memory and wait in maintenance mode for `ichor apply`. With --arm they fetch their configs and install.',
     'It listens on UDP 67, 69 and 4011 and TCP 8080, so it needs root, CAP_NET_BIND_SERVICE or systemd sockets (--recipe systemd). It logs each request with its answer.',
     'Type these while it runs:',
-    '  machines                  show how far each machine has come',
+    '  machines                  show each machine’s boot progress',
     '  boot NAME…                netboot these installed nodes at their next start',
     '  reinstall NAME…           the same, and erase their disks first',
     '  arm NAME…                 arm these nodes (with --arm)',

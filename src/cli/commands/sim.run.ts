@@ -132,7 +132,7 @@ function announce(context: IchorContext, flags: SimFlags, { file, machines, prox
       ),
     );
   const servers = proxmox.map(({ host, port }) => `${host}:${port}`).join(', ');
-  const others = servers === '' ? '' : `, and Proxmox VE at ${servers}, on which the others are made`;
+  const others = servers === '' ? '' : `, and Proxmox VE at ${servers}, on which the other machines will be created`;
   say(
     context,
     `SIMULATED: ${machines.length} machines${others}, time ×${flags.speed}. In another terminal: ICHOR_WORLD=${shellWord(flags.world)} ichor apply --file ${shellWord(file)}. Ctrl-C stops them.`,

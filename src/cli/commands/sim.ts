@@ -80,7 +80,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       },
       control: {
         kind: 'boolean',
-        brief: 'Read commands from standard input, one JSON object a line, and answer each on standard output',
+        brief: 'Read commands from standard input, one JSON object per line; answer each on standard output',
         default: false,
       },
       realAddresses: {
@@ -100,7 +100,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         brief: 'Boot the machines by PXE, from a boot server in the same network namespace',
         default: false,
       },
-      explain: { kind: 'boolean', brief: 'Print what is simulated and how it is known, and exit', default: false },
+      explain: { kind: 'boolean', brief: 'Print what is simulated with its sources, and exit', default: false },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },

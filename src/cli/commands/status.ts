@@ -46,7 +46,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
       },
       evidence: {
         kind: 'boolean',
-        brief: 'Show every check with its evidence, also those that passed',
+        brief: 'Show every check with its evidence, even those that passed',
         default: false,
       },
       out: {

@@ -9,11 +9,11 @@ type Case = readonly [words: readonly string[], code: number, said: readonly str
 
 const WRONG: readonly Case[] = [
   [['aply'], 1, ['did you mean `apply`', 'ichor help all']],
-  [['plan', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files are named']],
+  [['plan', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files were specified']],
   [['upgrade'], 1, ['no command upgrade', 'ichor apply']],
-  [['secrets', 'generate', 'a.yaml'], 1, ['--to names the output']],
+  [['secrets', 'generate', 'a.yaml'], 1, ['Use --to for the output']],
   [['render', 'a.yaml', 'b.yaml'], 1, ['one argument too many']],
-  [['check', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files are named']],
+  [['check', 'cluster.yaml', '--file', 'cluster.yaml'], 1, ['two cluster files were specified']],
   [['plan', '--nodes', 'cp-1'], 1, ['no flag --nodes', '--node']],
   [['plan', '-x'], 1, ['no flag -x']],
   [['plan', '--file'], 1, ['--file needs a value']],
@@ -37,7 +37,7 @@ const WRONG: readonly Case[] = [
   [['status'], 1, ['there is no secrets bundle', 'ichor secrets generate']],
   [['kubeconfig'], 1, ['there is no secrets bundle']],
   [['export', '--to', 'cluster.yaml'], 1, ['there is no secrets bundle']],
-  [['init'], 4, ['cluster.yaml exists already', '--print']],
+  [['init'], 4, ['cluster.yaml already exists', '--print']],
   [['init', 'nowhere/cluster.yaml'], 1, ['no such file or folder']],
   [['init', '--print', '--talos', 'v1.99.0'], 1, ['no Kubernetes version is known', '--kubernetes']],
   [['init', '--print', '--talos', 'latest'], 1, ['not a version', 'v1.13.9']],
@@ -158,7 +158,7 @@ describe('words at the command line', () => {
     const files = readdirSync(own.path());
     own.remove();
     expect(made.code, made.stderr).toBe(0);
-    expect(made.stderr).not.toContain('Name it in the cluster file');
+    expect(made.stderr).not.toContain('Add it to the cluster file');
     expect(files).toContain('talsecret.yaml');
     expect(files).not.toContain('secrets.sops.yaml');
   });

@@ -24,7 +24,7 @@ export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContex
     brief: 'Clusters that must be up to date and healthy before the others',
     placeholder: 'CLUSTER',
   },
-  git: { ...text, brief: 'Take the files from this repository', placeholder: 'URL' },
+  git: { ...text, brief: 'Read the files from this repository', placeholder: 'URL' },
   branch: { ...text, brief: "The branch to follow (default: the repository's own)", placeholder: 'NAME' },
   fromCommit: {
     ...text,
@@ -36,7 +36,7 @@ export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContex
   allowPath: {
     ...text,
     variadic: true,
-    brief: 'A folder outside the repository that files from Git may name',
+    brief: 'A folder outside the repository that files from Git may use',
     placeholder: 'FOLDER',
   },
 };

@@ -35,7 +35,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const actors: Actor[] = [scheduledBackups()];
   const replica = createReplica(surroundings.store, (why) =>
     why === undefined
-      ? log.info({ event: 'store-back' }, 'The store answers again.')
+      ? log.info({ event: 'store-back' }, 'The store is reachable again.')
       : log.error({ event: 'store-away' }, why),
   );
   const watch = await openWatch(host, flags, paths, {

@@ -53,11 +53,11 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
       alertAfter: {
         kind: 'parsed',
         parse: (text) => (text === '0' ? 0 : parseInterval(text)),
-        brief: 'How long a problem lasts before it is an alert',
+        brief: 'How long a problem lasts before an alert fires',
         default: '120',
         placeholder: 'SECONDS',
       },
-      logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'What is logged', default: 'info' },
+      logLevel: { kind: 'enum', values: ['debug', 'info', 'warn', 'error'], brief: 'The log level', default: 'info' },
       ...unattendedFlags,
       ...viewFlags,
       world: worldFlag.world,
@@ -74,6 +74,6 @@ export const watchCommand = buildCommand<WatchFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.watch,
     'It observes health, drift, certificates and backups, takes the scheduled backups, and reads changed files again.',
-    'It logs one JSON object a line to standard output, and ends with exit code 0 when it is stopped.',
+    'It logs one JSON object per line to standard output, and exits with code 0 when it is stopped.',
   ),
 });

@@ -27,7 +27,7 @@ export async function reviewCluster(interview: Interview, proposal: ClusterPropo
     const reviewed = await reviewNode(interview, isTaken ? { ...node, name: freeName(node.role, nodes) } : node, nodes);
     if (reviewed !== undefined) nodes.push(reviewed);
   }
-  if (nodes.length === 0) throw new IchorError('refused', 'every machine was left out, so nothing was written');
+  if (nodes.length === 0) throw new IchorError('refused', 'every machine was skipped, so nothing was written');
   const gateway = await prompts.text('Gateway', proposal.gateway ?? '', (text) =>
     text === '' ? undefined : ipProblem(text),
   );
@@ -50,7 +50,7 @@ export async function reviewNode(
   others: readonly { readonly name: string }[],
 ): Promise<NodeProposal | undefined> {
   const { machine, name, role, address, disk, hardware } = node;
-  const leave = ['Leave this machine out', 'leave'] as const;
+  const leave = ['Skip this machine', 'leave'] as const;
   const parts = [
     `${name}, ${ROLE_NAMES[role]}, ${address}`,
     ...(disk ? [`install on ${diskSummary(disk.disk)}`] : []),

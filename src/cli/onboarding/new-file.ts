@@ -19,7 +19,7 @@ export async function createSchema(context: IchorContext, file: string): Promise
 }
 
 export function fileExists(file: string): IchorError {
-  return new IchorError('refused', `${file} exists already`, { hint: 'Name another file, or --print the template.' });
+  return new IchorError('refused', `${file} already exists`, { hint: 'Choose another file, or --print the template.' });
 }
 
 export async function replaceSchema(context: IchorContext, file: string): Promise<string> {

@@ -66,7 +66,7 @@ export function renderPruned(backups: readonly PrunedBackup[], isDryRun: boolean
 }
 
 export function renderSummary(backup: Summary): string {
-  const unguarded = 'none: a copy of etcd’s file, in which a changed value goes unnoticed';
+  const unguarded = 'none (a raw copy of etcd’s file, so corrupt values cannot be detected)';
   return withFacts(`${backup.location} is intact`, {
     cluster: backup.cluster,
     taken: backup.takenAt === undefined ? 'unknown' : timeText(backup.takenAt),

@@ -16,14 +16,14 @@ export function renderBoots(timelines: Timelines, now: number): string | undefin
       clockTime(last.time),
       stuck === undefined
         ? BOOT_TEXTS[last.step]
-        : `${BOOT_TEXTS[last.step]}, and stops there${symptomHint(stuck.symptom)}`,
+        : `${BOOT_TEXTS[last.step]}, and is stuck there${symptomHint(stuck.symptom)}`,
     ];
   });
   return rows.length === 0 ? undefined : renderTable(['MACHINE', 'STARTED', 'SINCE', 'NETWORK BOOT'], rows);
 }
 
 export function symptomHint(symptom: string | undefined): string {
-  return symptom === undefined ? '' : ` (\`ichor doctor netboot ${symptom}\` says why that happens)`;
+  return symptom === undefined ? '' : ` (\`ichor doctor netboot ${symptom}\` explains why)`;
 }
 
 function clockTime(time: number): string {

@@ -19,7 +19,7 @@ export function renderConditions(
     ...(symptoms.length === 0
       ? []
       : [colours.dim(`  ${checks(symptoms.length)} failed as a result: ${symptoms.map(subjectOf).join(', ')}`)]),
-    ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checks(unasked)} cannot be made until that is fixed`]),
+    ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checks(unasked)} cannot run until that is fixed`]),
     ...(passed === 0 ? [] : [`${colours.green('✓')} ${checks(passed)} passed${where}`]),
   ];
 }

@@ -11,7 +11,7 @@ function describe(event: ConfigServerEvent): string {
     case 'armed':
       return `${event.node}: armed until ${clockTime(event.until)}: the first machine with its identity gets its config`;
     case 'waiting':
-      return `${event.node ?? 'a machine'} asks and waits: ${event.why}\n  it is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
+      return `${event.node ?? 'a machine'} is waiting for a config: ${event.why}\n  it is ${describeMachine(event.machine)}\n  ${approvalHint(event.node)}`;
     case 'approved':
       return `${event.node}: ${event.by === 'window' ? 'armed' : 'approved by its code'}; it is ${describeMachine(event.machine)}`;
     case 'to-maintenance':

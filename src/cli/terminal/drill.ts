@@ -12,7 +12,9 @@ export function renderDrill(drill: NodeDrill): string {
     [
       [
         'no answer at the endpoint',
-        endpointSilentMs === undefined ? 'not measured: it did not answer from here before' : seen(endpointSilentMs),
+        endpointSilentMs === undefined
+          ? 'not measured: unreachable from here before the drill'
+          : seen(endpointSilentMs),
       ],
       ['Node not Ready', seen(notReadyMs)],
       [
@@ -20,7 +22,7 @@ export function renderDrill(drill: NodeDrill): string {
         longestPending ? `${renderDuration(longestPending.ms)} (${visibleText(longestPending.pod)})` : seen(0),
       ],
       ...(unwatchedMs === undefined ? [] : [['no API server: Node and pods not watched', renderDuration(unwatchedMs)]]),
-      ['until all was as before', renderDuration(healthyMs)],
+      ['until full recovery', renderDuration(healthyMs)],
     ],
   );
 }

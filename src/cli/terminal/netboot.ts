@@ -35,16 +35,16 @@ function describe(event: NetbootEvent): string {
     case 'stage':
       return `${nameOf(event)}: ${STAGES[event.stage]}`;
     case 'stuck':
-      return `${nameOf(event)} stops: ${event.why}${symptomHint(event.symptom)}`;
+      return `${nameOf(event)} is stuck: ${event.why}${symptomHint(event.symptom)}`;
     case 'problem':
       return `warning: ${event.why}`;
   }
 }
 
 const STAGES = {
-  maintenance: 'Talos runs and waits in maintenance; `ichor apply` sends its config',
-  installing: 'has its config and installs',
-  installed: 'is installed and runs; it is told to boot from its disk from now on',
+  maintenance: 'Talos is waiting in maintenance mode; `ichor apply` sends its config',
+  installing: 'has its config and is installing',
+  installed: 'is installed and running; it will boot from its disk from now on',
 } as const;
 
 function describeScript(event: NetbootEvent & { readonly kind: 'script' }): string {
@@ -61,7 +61,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
       return [
         `${nameOf(event)} waits: ${why}`,
         `  it is ${describeMachine(machine)}`,
-        `  Yours? \`ichor add NAME --mac ${machine.mac ?? 'MAC'} --disk nvme\` writes it into the file, and it continues by itself.`,
+        `  Yours? \`ichor add NAME --mac ${machine.mac ?? 'MAC'} --disk nvme\` adds it to the cluster file, and its boot then continues.`,
         '  If this is a known node that boots from an unlisted NIC, add this MAC to the end of its `mac` list.',
       ].join('\n');
   }
@@ -89,16 +89,16 @@ export function renderNetbootSummary(introduction: NetbootSummary): readonly str
   const { address, http, nodes, left, unknown, binaries } = introduction;
   const others =
     unknown === 'hold'
-      ? 'Others that boot from the network wait up to ten minutes and are listed (--unknown ignore leaves them alone).'
-      : 'Others are left alone.';
+      ? 'Other machines that boot from the network wait up to ten minutes and are listed (--unknown ignore leaves them alone).'
+      : 'Other machines are ignored.';
   return [
-    `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C ends it.`,
+    `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C stops it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
-    ...left.map((name) => `warning: ${name} has neither mac, uuid nor serial: its machine cannot be identified`),
+    ...left.map((name) => `warning: ${name} has no mac, uuid or serial: its machine cannot be identified`),
     ...describeDhcpSetup(introduction),
     ...introduction.remote.map(
       (one) =>
-        `${describeRemote(one)}, another network: machines there come here only by a DHCP relay, or if their router names ${address} as next-server.`,
+        `${describeRemote(one)}, another network: machines there reach this server only through a DHCP relay, or if their router sets ${address} as next-server.`,
     ),
     ...FIRMWARE.filter(({ file }) => !binaries.includes(file)).map(
       ({ name, file }) => `${FIRMWARE_NAMES[name] ?? name} cannot boot here: there is no ${file}. ${IPXE_INSTALL_HINT}`,
@@ -120,12 +120,12 @@ function describeDhcpSetup(introduction: NetbootSummary): readonly string[] {
   const { others, hearsBroadcasts, address, http, range, nodes, remote } = introduction;
   if (range !== undefined)
     return [
-      `It gives out the addresses on this network: nodes get their own, others one of ${range}.`,
+      `Ichor leases the addresses on this network: nodes get their own, and other machines get one from ${range}.`,
       ...(others === undefined ? [NOT_ASKED] : []),
     ];
   if (!hearsBroadcasts)
     return [
-      `warning: another program has UDP port 67 for itself: machines come here only if that DHCP server sends them, with option 60 "PXEClient" and no boot file. They are answered at ${address}, port 4011.`,
+      `warning: another program has exclusive use of UDP port 67. Machines reach this server only if that DHCP server answers with option 60 "PXEClient" and no boot file. They are answered at ${address}, port 4011.`,
     ];
   if (others === undefined) return [NOT_ASKED];
   const giving = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);

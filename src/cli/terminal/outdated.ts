@@ -94,7 +94,7 @@ function ending(rows: readonly OutdatedRow[], written: readonly WrittenVersion[]
   }
   const writable = rows.filter(({ notWritable }) => notWritable === undefined);
   if (writable.some(({ isOutdated }) => isOutdated))
-    return ['Add --write to take the compatible versions, or --write --patch for the patch releases.'];
+    return ['Add --write to use the compatible versions, or --write --patch for the patch releases.'];
   if (
     writable.some(
       ({ file, running }) => file !== undefined && running.some((one) => isExact(one) && compare(one, file) < 0),

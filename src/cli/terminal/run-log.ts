@@ -26,7 +26,10 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
     .map(({ names, text }) => ({ count: names.length, text: `${nodeNames(names)}: ${text}` }));
   if (waits.length === 0) return undefined;
   const more = waits.slice(MAX_WAITS).reduce((sum, { count }) => sum + count, 0);
-  const texts = [...waits.slice(0, MAX_WAITS).map(({ text }) => text), ...(more === 0 ? [] : [`${more} more at work`])];
+  const texts = [
+    ...waits.slice(0, MAX_WAITS).map(({ text }) => text),
+    ...(more === 0 ? [] : [`${more} more in progress`]),
+  ];
   return `${stamp(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
 }
 

@@ -82,8 +82,8 @@ function firmwareSection({ boot, image, notes }: NodeSpec): readonly string[] {
 function bootMediaSection(cluster: Cluster, node: NodeSpec): readonly string[] {
   const { boot, image, notes, talos } = node;
   const before = isHaltRemoved(image.kernelArgs)
-    ? "Before the disk it runs its own Talos with the disk's config, which undoes upgrades."
-    : 'Before the disk it stops an installed machine at every start.';
+    ? "If the USB drive comes first, it runs its own Talos with the disk's config, which undoes upgrades."
+    : 'If the USB drive comes first, an installed machine halts at every boot.';
   return [
     '## Boot media',
     list([
@@ -107,7 +107,7 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
   const cycle = isRemote ? `${ichor('power cycle', node)}. By hand:` : 'By hand:';
   const menu = bootMenu === undefined ? "the firmware's boot menu" : `the boot menu (${text(bootMenu)})`;
   return [
-    `**Is it on?** ${ichor('status --node', node)} tells "powered off" from "unreachable" where Ichor can ask; else look at the machine. ${isRemote ? `${ichor('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
+    `**Is it on?** ${ichor('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${ichor('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
     `**Look at its console.**\n${list(symptoms(node))}`,
     `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
     `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
@@ -122,7 +122,7 @@ function symptoms({ proxmox, boot }: NodeSpec): readonly string[] {
   return [
     ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
     'Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk first.',
-    "Talos' dashboard shows no address, or another one: check cable, switch port, VLAN and DHCP.",
+    "Talos' dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.",
   ];
 }
 
@@ -138,7 +138,9 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
   const isOnlyPlane = node.role === 'controlplane' && controlPlanes(cluster).length === 1;
   const rebuild = isOnlyPlane ? '`ichor rebuild`' : ichor('rebuild --node', node);
   if (node.proxmox?.api !== undefined)
-    return [`${rebuild} gives the VM a new system disk. For a VM that stays silent it prints the consent to add.`];
+    return [
+      `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the consent to add.`,
+    ];
   const { power = DEFAULT_POWER, boot } = node;
   const entry = 'choose "Reset Talos installation", which wipes the whole system disk';
   const canNetboot = power.netboot || mediaOf(boot).some((medium) => ['pxe', 'http'].includes(medium));
@@ -148,19 +150,19 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
     'If its disk boots: in Talos\' boot menu choose "Reset Talos installation and return to maintenance mode".',
     ...(canNetboot
       ? [
-          `By the network: run \`ichor serve netboot\`, then ${ichor('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
+          `Over the network: run \`ichor serve netboot\`, then ${ichor('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
         ]
       : []),
     ...(power.redfish === undefined
       ? []
-      : [`By its BMC: ${ichor('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
-    `By ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
+      : [`Through its BMC: ${ichor('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
+    `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
   ];
 }
 
 function containerSteps(node: NodeSpec): readonly string[] {
   return [
-    `**Does it run?** ${ichor('status --node', node)}. Read the log of its container, and restart it.`,
+    `**Is it running?** ${ichor('status --node', node)}. Read the log of its container, and restart it.`,
     '**Wipe it into maintenance mode.** This erases its config and data: stop the container, empty `/system/state` and `/var` in its volumes, and start it without `USERDATA`.',
   ];
 }

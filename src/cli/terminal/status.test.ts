@@ -63,7 +63,7 @@ test('good conditions become a number, those that depend on another one share a 
       ],
       colours,
     ),
-  ).toEqual(['✗ c: w-1: no answer', '● 2 checks cannot be made until that is fixed', '✓ 2 checks passed']);
+  ).toEqual(['✗ c: w-1: no answer', '● 2 checks cannot run until that is fixed', '✓ 2 checks passed']);
 });
 
 test('what could not be read says so', () => {

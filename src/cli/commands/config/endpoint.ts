@@ -12,7 +12,7 @@ export function checkEndpoint(endpoint: string, talos: string): string | undefin
   }
   const url = parseGoUrl(endpoint, releaseWithTables(talos).minor);
   const host = hostnameOf(url);
-  if (host === '') throw bad(endpoint, 'names no host');
+  if (host === '') throw bad(endpoint, 'has no host');
   const port = /:(\d+)$/.exec(url.host)?.[1];
   if (port !== undefined && (Number(port) < 1 || Number(port) > 65_535))
     throw bad(endpoint, 'has a port outside 1 to 65535');

@@ -20,11 +20,13 @@ interface Destination {
 export function destinationsOf(flags: Pick<GenerateFlags, 'output' | 'outputDir' | 'outputTypes'>): Destination[] {
   const types = [...new Set(flags.outputTypes ?? Object.keys(OUTPUT_FILES))].map(outputType);
   if (flags.output !== undefined && flags.outputDir !== undefined)
-    throw new IchorError('invalid-input', '--output and --output-dir are both given', { hint: 'Leave one out.' });
+    throw new IchorError('invalid-input', '--output and --output-dir cannot be used together', {
+      hint: 'Omit one of them.',
+    });
   const [only, ...others] = types;
   if (flags.output === '-' && others.length > 0)
     throw new IchorError('invalid-input', 'only one file at a time can be printed', {
-      hint: 'Say which: --output-types controlplane, worker or talosconfig.',
+      hint: 'Choose one: --output-types controlplane, worker or talosconfig.',
     });
   if (flags.output === '-' && only !== undefined) return [{ type: only }];
   if (flags.output !== undefined && only !== undefined && others.length === 0)

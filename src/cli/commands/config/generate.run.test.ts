@@ -10,6 +10,6 @@ test('no file is written where one of them exists: they share their secrets', as
 
   const { stderr } = await folder.run(['config', 'generate', 'home', 'https://10.0.4.100:6443']);
 
-  expect(stderr).toContain('worker.yaml exists already');
+  expect(stderr).toContain('worker.yaml already exists');
   expect(existsSync(folder.path('controlplane.yaml'))).toBe(false);
 });

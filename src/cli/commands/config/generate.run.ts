@@ -33,7 +33,7 @@ export async function runGenerate(
   const destinations = destinationsOf(flags);
   if (flags.withDocs || flags.withExamples)
     throw new IchorError('invalid-input', 'Ichor writes configs without comments', {
-      hint: '`ichor explain` says what a field means: leave --with-docs and --with-examples out.',
+      hint: 'Omit --with-docs and --with-examples. `ichor explain` describes each field.',
     });
   const machines = flags.talosVersion ?? flags.talos ?? tagOf(NEWEST.patch);
   const talos = flags.talos ?? machines;
@@ -42,7 +42,7 @@ export async function runGenerate(
   if (hasUnattendedInstall(parseContract(machines)) && flags.installDisk.startsWith('/dev/disk/'))
     say(
       this,
-      `notice: ${flags.installDisk} is a link: the configs select the disk by its links. The selector that talosctl writes for a link matches no disk.`,
+      `notice: ${flags.installDisk} is a symlink, so the configs select the disk by its symlinks. The selector that talosctl writes for a symlink matches no disk.`,
     );
   const bundle = await bundleFor(this, flags, machines);
   const generated = generateConfig({
@@ -84,8 +84,8 @@ async function write(context: IchorContext, path: string, text: string, isForced
 }
 
 function existsAlready(path: string): IchorError {
-  return new IchorError('refused', `${path} exists already`, {
-    hint: 'Give another --output, or --force to overwrite.',
+  return new IchorError('refused', `${path} already exists`, {
+    hint: 'Use a different --output, or --force to overwrite.',
   });
 }
 
@@ -93,7 +93,7 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
   if (flags.withSecrets === undefined) {
     say(
       context,
-      'warning: new secrets were made for these files. For an existing cluster, pass its secrets with --with-secrets, or its nodes will reject these credentials.',
+      'warning: new secrets were generated for these files. For an existing cluster, pass its secrets with --with-secrets, or its nodes will reject these credentials.',
     );
     return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }

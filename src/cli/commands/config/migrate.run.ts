@@ -17,7 +17,7 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
   const migration = migrate(before, flags, file);
   if (flags.write && file === '-') {
     throw new IchorError('invalid-input', 'standard input cannot be written to', {
-      hint: 'Name a file, or leave --write out.',
+      hint: 'Specify a file, or omit --write.',
     });
   }
   const isChanged = migration.text !== before;
@@ -65,7 +65,7 @@ async function write(context: IchorContext, { own, controlPlanes }: MigratedText
   ) {
     throw new IchorError(
       'invalid-input',
-      `${controlPlanes.file} exists already, so the control plane settings cannot be written to it`,
+      `${controlPlanes.file} already exists, so the control plane settings cannot be written to it`,
       {
         hint: 'Nothing was changed. Rename that file, or add --control-planes if the whole patch is for control planes.',
       },

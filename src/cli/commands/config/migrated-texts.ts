@@ -28,14 +28,14 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
   if (all === '')
     return {
       own,
-      notices: notice(`${why}. Give this patch to the control planes alone: --config-patch-control-plane`),
+      notices: notice(`${why}. Apply this patch only to control planes, with --config-patch-control-plane`),
     };
   const file = controlPlaneFileName(own.file);
   return {
     own: { ...own, text: all },
     controlPlanes: { file, before: '', text: controlPlanes },
     notices: notice(
-      `${why}. It goes into ${file}, for the control planes: --config-patch-control-plane. If all of this patch is for them, --control-planes keeps it together`,
+      `${why}. It goes into ${file}, for use with --config-patch-control-plane. If the whole patch is for control planes, --control-planes keeps it in one file`,
     ),
   };
 }

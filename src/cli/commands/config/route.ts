@@ -54,7 +54,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
         `Talos version that the machines run; it may be older than --talos (default ${tagOf(NEWEST.patch)})`,
         'vX.Y.Z',
       ),
-      kubernetesVersion: text('Kubernetes version (default: that of the talosctl)', 'vX.Y.Z'),
+      kubernetesVersion: text('Kubernetes version (default: as in talosctl)', 'vX.Y.Z'),
       installDisk: {
         kind: 'parsed',
         parse: String,
@@ -62,7 +62,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
         default: '/dev/sda',
         placeholder: 'DEVICE',
       },
-      installImage: text('Installer image (default: that of the talosctl)', 'REF'),
+      installImage: text('Installer image (default: as in talosctl)', 'REF'),
       additionalSans: { ...texts('More names for the certificates of the API servers', 'NAME'), variadic: ',' },
       dnsDomain: text('DNS domain of the cluster (default cluster.local)', 'DOMAIN'),
       configPatch: texts('Patch for all machines: @file or text', 'PATCH'),
@@ -71,7 +71,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
       registryMirror: { ...texts('Mirror of a registry', 'HOST=URL'), variadic: ',' },
       withClusterDiscovery: { kind: 'boolean', brief: 'Cluster discovery', default: true },
       withKubespan: { kind: 'boolean', brief: 'KubeSpan', default: false },
-      skipK8sEtcd: { kind: 'boolean', brief: 'Leave out Kubernetes and etcd (Talos 1.14)', default: false },
+      skipK8sEtcd: { kind: 'boolean', brief: 'Omit Kubernetes and etcd (Talos 1.14)', default: false },
       output: text(
         'Folder for controlplane.yaml, worker.yaml and talosconfig (default .); with a single --output-types the file, or - to print it',
         'PATH',

@@ -82,7 +82,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   if (flags.kubernetes && flags.image === undefined)
     say(
       this,
-      'CoreDNS, etcd, pause and the CNI are not in the bundle: name them with --image; `talosctl image default` lists them.',
+      'CoreDNS, etcd, pause and the CNI are not in the bundle: add them with --image; `talosctl image default` lists them.',
     );
 }
 
@@ -112,7 +112,7 @@ function factoryOf(nodes: readonly NodeSpec[]): string {
   const factories = [...new Set(nodes.map(({ image }) => image.factory ?? PUBLIC_FACTORY))];
   const [only = PUBLIC_FACTORY, ...others] = factories;
   if (others.length === 0) return only;
-  throw new IchorError('unsupported', `the nodes have images of several factories: ${factories.join(', ')}`, {
+  throw new IchorError('unsupported', `the nodes use images from several factories: ${factories.join(', ')}`, {
     hint: 'Create one bundle per factory, selecting its nodes with --node.',
   });
 }

@@ -40,8 +40,8 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
     else {
       const colours = stdoutColours(this);
       const lines = nodes.map(({ node, image, gaps }) => {
-        if (gaps.length > 0) return `${colours.yellow('!')} ${node}: runs the wanted image, but ${gaps.join('; ')}`;
-        if (image.kind === 'same') return `${colours.green('=')} ${node}: runs the wanted image`;
+        if (gaps.length > 0) return `${colours.yellow('!')} ${node}: runs the desired image, but ${gaps.join('; ')}`;
+        if (image.kind === 'same') return `${colours.green('=')} ${node}: runs the desired image`;
         if (image.kind === 'unknown') return `${colours.dim('?')} ${node}: ${image.why}`;
         return [
           `${colours.yellow('~')} ${node}: needs an upgrade`,

@@ -16,7 +16,7 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
   const file = await openImageFetcher(this, openSurroundings(this, {}), flags.confirm)(cluster, node, flags.asset);
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
   if (flags.output === 'json') return printJson(this, { node: name, ...file, ...(copy !== undefined && { copy }) });
-  say(this, `${file.wasCached ? 'It was there already' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);
+  say(this, `${file.wasCached ? 'Already cached' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);
   print(this, copy ?? file.path);
 }
 

@@ -137,7 +137,7 @@ describe('ichor image and ichor explain', () => {
     ['documents', 'UserVolumeConfig'],
     ['ISCSI-Tools', 'iscsi-tools (extension)'],
     ['UserVolumConfig', 'Similar: UserVolumeConfig'],
-    ['KernelModuleConfig', 'A document from Talos 1.14 on'],
+    ['KernelModuleConfig', 'This document exists in Talos 1.14 and later'],
     ['rtl8125', 'Similar: realtek-nic'],
   ])('explains the word %s', async (term, expected) => {
     const { code, stdout } = await folder.run(['explain', term]);

@@ -8,5 +8,5 @@ export async function runId(this: IchorContext, flags: OutputFlags, file: string
   const { id, idOlder, canonical } = schematicId(await readInput(this, file));
   if (flags.output === 'json') return printJson(this, { id, ...(idOlder === undefined ? {} : { idOlder }), canonical });
   print(this, id);
-  if (idOlder !== undefined) say(this, `An Image Factory of 1.4.0 or before calls it ${idOlder}.`);
+  if (idOlder !== undefined) say(this, `On Image Factory 1.4.0 or older, its id is ${idOlder}.`);
 }

@@ -126,7 +126,7 @@ export async function runSchematic(this: IchorContext, flags: ImageFlags): Promi
     schematics
       .map(
         ({ id, nodes, schematic }) =>
-          `# ${nodes.join(', ')}: ${id}\n${schematic ?? '# named by its id: the factory has it\n'}`,
+          `# ${nodes.join(', ')}: ${id}\n${schematic ?? '# specified by id; the schematic is stored at the factory\n'}`,
       )
       .join('---\n'),
   );

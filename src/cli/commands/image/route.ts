@@ -96,7 +96,7 @@ const diff = buildCommand<DiffFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Compare the image that each node runs with the file',
-    'Reads the nodes; nothing is changed.\nExit code 0: all run the wanted image. 2: some do not. 5: nothing could be reached.',
+    'Reads the nodes; nothing is changed.\nExit code 0: all run the desired image. 2: some do not. 5: no node is reachable.',
   ),
 });
 

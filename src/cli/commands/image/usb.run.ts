@@ -47,7 +47,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
   const { size } = await stat(imagePath);
   const refusals = mediaRefusals(device, { imageBytes: size });
   if (refusals.length > 0)
-    throw new IchorError('refused', `${device.path} is not written to: ${refusals.join('; ')}`, {
+    throw new IchorError('refused', `refusing to write to ${device.path}: ${refusals.join('; ')}`, {
       hint: '`ichor image usb NODE` without --device lists the usable disks.',
     });
   say(this, `${describeBlockDevice(device)}\nAll data on this device will be lost.`);
@@ -62,7 +62,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
     this,
     written.wasReadFromDevice
       ? `Written and read back: ${written.sizeBytes} bytes, SHA-256 ${written.sha256}.`
-      : `Written, but Ichor cannot tell whether it read back the stick or a copy in memory. Take the stick out, put it in again, and compare.`,
+      : `Written, but Ichor cannot tell whether it read back the USB drive or a cached copy. Unplug the drive, plug it in again, and compare it with the image.`,
   );
 }
 
@@ -74,7 +74,7 @@ function listDevices(context: IchorContext, flags: UsbFlags, devices: readonly B
     });
   if (usable.length === 0) return say(context, 'There is no removable disk that may be written to.');
   print(context, usable.map(describeBlockDevice).join('\n'));
-  say(context, 'Name one with --device.');
+  say(context, 'Choose one with --device.');
 }
 
 async function ask(context: IchorContext, device: BlockDevice): Promise<string> {

@@ -50,7 +50,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   const to = flags.to ?? named ?? 'secrets.sops.yaml';
   if (to === '-')
     throw new IchorError('invalid-input', 'a secrets bundle is written to a file, not to standard output', {
-      hint: 'Name the file with --to.',
+      hint: 'Specify the file with --to.',
     });
   const protection = await protectionOf(context, flags);
   const created = await createBundle({
@@ -62,7 +62,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   });
   for (const warning of created.warnings) say(context, `warning: ${warning}`);
   if (flags.output === 'json') return printJson(context, { file: to, isEncrypted: created.isEncrypted });
-  const next = to === named ? '' : ` Name it in the cluster file: secrets: ${to}`;
+  const next = to === named ? '' : ` Add it to the cluster file: secrets: ${to}`;
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);
 }
 
@@ -81,9 +81,9 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
   if (given.length !== 1) {
     throw new IchorError(
       'invalid-input',
-      given.length === 0 ? 'no source of the secrets is given' : 'more than one source is given',
+      given.length === 0 ? 'no source for the secrets was specified' : 'more than one source was specified',
       {
-        hint: 'Give one of --from-node, --from-controlplane-config, --from-kubernetes-pki, --from-terraform, --from-bundle.',
+        hint: 'Pass one of --from-node, --from-controlplane-config, --from-kubernetes-pki, --from-terraform, --from-bundle.',
       },
     );
   }

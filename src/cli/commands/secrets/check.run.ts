@@ -28,7 +28,7 @@ export async function runCheckSecrets(
   const isGit = flags.git || flags.staged;
   if (file === undefined && !isGit)
     throw new IchorError('invalid-input', 'there is nothing to check', {
-      hint: 'Name a bundle, or give --git or --staged.',
+      hint: 'Specify a bundle, or pass --git or --staged.',
     });
   const findings: Finding[] = [];
   if (file !== undefined) findings.push(...(await bundleFindings(this, file)));

@@ -59,14 +59,14 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
     this,
     isChanged
       ? `${file}: recipients changed. Former recipients may still have a copy of its content.`
-      : `${file}: it has these recipients already.`,
+      : `${file} already has these recipients.`,
   );
 }
 
 export async function runSet(this: IchorContext, _flags: object, file: string, key: string): Promise<void> {
   const value = (await this.readStdin()).replace(/\r?\n$/, '');
   if (value === '')
-    throw new IchorError('invalid-input', `no value for ${key} came on standard input`, {
+    throw new IchorError('invalid-input', `no value for ${key} was provided on standard input`, {
       hint: `printf %s "$VALUE" | ichor secrets set ${shellWord(file)} ${shellWord(key)}`,
     });
   await setFileValue(

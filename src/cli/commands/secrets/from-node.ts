@@ -27,7 +27,7 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
     session.close();
   }
   throw new IchorError('not-found', `${node} has no machine config: it is in maintenance`, {
-    hint: 'Name a running control plane.',
+    hint: 'Specify a running control plane.',
   });
 }
 
@@ -44,7 +44,7 @@ async function openContext(context: IchorContext, flags: FromNodeFlags): Promise
   const found = contexts.get(name);
   if (found !== undefined) return found;
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a certificate`, {
-    hint: `It has ${[...contexts.keys()].join(', ') || 'none'}: name one with --context.`,
+    hint: `It has ${[...contexts.keys()].join(', ') || 'none'}: choose one with --context.`,
   });
 }
 

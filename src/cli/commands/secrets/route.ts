@@ -40,7 +40,7 @@ const writeFlags = {
     placeholder: 'FILE',
   },
   age: recipientFlag,
-  ownKey: { kind: 'boolean', brief: 'Encrypt for your own age key, which is made if you have none', default: false },
+  ownKey: { kind: 'boolean', brief: 'Encrypt for your own age key, created if you have none', default: false },
   plaintext: plaintextFlag,
   ...outputFlag,
 } as const;

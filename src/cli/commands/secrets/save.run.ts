@@ -12,8 +12,8 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
   const cluster = await requireCluster(this, flags.file);
   const { keep } = cluster;
   if (keep === undefined)
-    throw new IchorError('invalid-input', `${cluster.file} names no Secrets that are to be kept`, {
-      hint: 'Write `keep: {secrets: [NAMESPACE/NAME, …]}` in the cluster file.',
+    throw new IchorError('invalid-input', `${cluster.file} lists no Secrets to keep`, {
+      hint: 'Set `keep: {secrets: [NAMESPACE/NAME, …]}` in the cluster file.',
     });
   const bundle = await openBundle(this, cluster);
   const surroundings = openSurroundings(this, flags);
