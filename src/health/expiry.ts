@@ -25,6 +25,6 @@ export function expiryText({ name, source, place, state, expiresAt = '' }: Expir
     client: `The certificate in ${place}`,
     node: `The ${name} certificate of ${place}`,
   }[source];
-  if (state === 'revoked') return `${subject} is not from the cluster's present CA.`;
+  if (state === 'revoked') return `${subject} was not issued by the cluster's current CA.`;
   return `${subject} ${state === 'expired' ? 'expired' : 'expires'} on ${expiresAt.slice(0, 10)}.`;
 }

@@ -139,7 +139,7 @@ export function kubernetesVersions({ nodes }: Evidence): {
         : {
             version,
             isCurrent: version === wanted.kubernetes,
-            line: `${name} on ${node} runs ${version}, and the file says ${wanted.kubernetes}`,
+            line: `${name} on ${node} runs ${version}, but the cluster file specifies ${wanted.kubernetes}`,
           };
     }),
   );

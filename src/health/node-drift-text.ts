@@ -21,14 +21,14 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
     case 'overruled':
       return {
         ...at,
-        message: `${subject} is ${valueText(drift.present)} on the Node and ${valueText(drift.wanted)} in its config${writerText(drift)}; Talos does not change what others have set`,
+        message: `${subject} is ${valueText(drift.present)} on the Node and ${valueText(drift.wanted)} in its config${writerText(drift)}; Talos does not overwrite values set by others`,
         hint: `\`${commandOf(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
       };
     case 'not-brought':
       return {
         ...at,
-        message: `${subject} is ${present(drift)} on the Node and ${wanted(drift)} in the file${writerText(drift)}; Talos leaves that as it is`,
-        hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'takes it off' : 'writes it to'} the Node.`,
+        message: `${subject} is ${present(drift)} on the Node and ${wanted(drift)} in the file${writerText(drift)}; Talos will not update it`,
+        hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'removes it from' : 'writes it to'} the Node.`,
       };
     case 'unwritten':
       return {
@@ -40,7 +40,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} was set by hand${writerText(drift)}: it is lost when the Node is recreated`,
-        hint: `To keep it, write it under \`${section}\` of ${node.name}${place}.`,
+        hint: `To keep it, add it under \`${section}\` of ${node.name}${place}.`,
       };
   }
 }

@@ -25,15 +25,16 @@ export const certificates: HealthCheck = {
         return state.kind === 'current' ? [] : [`Certificate ${namespace}/${name}: ${state.why}`];
       });
       if (unsigned.length + issued.length === 0)
-        return skipped('no kubelet waits for a certificate, and there is no cert-manager');
+        return skipped('no kubelet is waiting for a certificate, and cert-manager is not installed');
       const evidence = [...unsigned.map((user) => `${user} waits for a serving certificate`), ...late];
       if (unsigned.length > 0)
         return waiting(
-          `nobody signs the serving certificate of ${unsigned.map((user) => user.replace('system:node:', '')).join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` brings an approver`,
+          `nothing approves the serving certificate of ${unsigned.map((user) => user.replace('system:node:', '')).join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
           evidence,
         );
       const [first] = late;
-      if (first !== undefined) return waiting(`${first} (\`kubectl describe certificates -A\` says more)`, evidence);
+      if (first !== undefined)
+        return waiting(`${first} (\`kubectl describe certificates -A\` shows details)`, evidence);
       return succeeded(`${issued.length} of ${issued.length} are ready`, evidence);
     }),
 };

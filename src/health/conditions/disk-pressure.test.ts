@@ -43,7 +43,7 @@ test('what was evicted within the last hour is told after the pressure has gone,
   expect(await judge([DISK, event('Pod', 'Pulling', 'Pulling image "big:1"', 4)])).toMatchObject({
     state: 'waiting',
     message: expect.stringMatching(
-      /^w-1 evicted within the last hour while it pulls big:1, begun 4 times: .*larger disk/,
+      /^w-1 evicted within the last hour while it pulls big:1, attempted 4 times: .*larger disk/,
     ),
   });
 });

@@ -14,7 +14,7 @@ import { withMore } from '../part-verdict.ts';
 
 export const diskPressure: HealthCheck = {
   name: 'disk-pressure',
-  title: 'no node runs out of disk',
+  title: 'no node is low on disk',
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async (session) => {
@@ -100,7 +100,7 @@ async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<
 function messageOf(full: FullNode): string {
   const { node, pull, longhorn } = full;
   const state = hasDiskPressure(node) ? 'has DiskPressure' : 'evicted within the last hour';
-  const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, begun ${pull.count} times`;
+  const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, attempted ${pull.count} times`;
   const storage = unreadyDisks(longhorn).length === 0 ? '' : ', and Longhorn uses none of its disks';
   return `${node.name} ${state}${during}${storage}: ${remedyOf(full)}`;
 }

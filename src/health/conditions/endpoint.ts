@@ -42,14 +42,14 @@ export const endpoint: HealthCheck = {
         if (problems.length > 0)
           return waiting(`${host} answers on ${port}, and ${problems.join('; ')}. ${BALANCER_HINT}`, evidence);
         if (balancer !== undefined)
-          return succeeded(`${host} answers on ${port}, and leads to ${balancer.reached.join(', ')}`, evidence);
+          return succeeded(`${host} answers on ${port}, and forwards to ${balancer.reached.join(', ')}`, evidence);
         return succeeded(`${host}${held} answers on ${port}`, evidence);
       } catch (reason) {
         input.signal.throwIfAborted();
         const behind = `the API server of ${own.target.host} does answer`;
         const hint = isVip
           ? ''
-          : `; look at ${outside ?? 'the machine at that address'}, and whether it knows the control planes`;
+          : `; check that ${outside ?? 'the machine at that address'} forwards to the control planes`;
         const message = `${host}${held} does not answer on ${port}: ${messageOf(reason)}; ${behind}${hint}`;
         const isWrongPort = isVip && port !== own.target.port;
         return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: failureOf(reason) };

@@ -13,7 +13,7 @@ import type { NodeReaders } from '../probes/node-readers.ts';
 export function extensionServices(nodes: NodeReaders): HealthCheck {
   return {
     name: 'extension-services',
-    title: 'services of extensions run',
+    title: 'extension services are running',
     stage: 'parts',
     async check(input) {
       const answers = await askEach(input, input.nodes, async (node) => {
@@ -44,7 +44,7 @@ function problemOf({ id, state, message }: ServiceInfo, owner: string | undefine
     const lookup = owner === undefined ? undefined : findExtension(owner, '99.0');
     const config = lookup === undefined || lookup.kind === 'unknown' ? undefined : lookup.extension.config;
     const document = config?.document ?? name;
-    return `extension ${name} installed, not configured: no ExtensionServiceConfig ${document}, and the boot does not end without it`;
+    return `extension ${name} installed, not configured: no ExtensionServiceConfig ${document}, and the boot cannot finish without it`;
   }
   if (message.includes('org.qemu.guest_agent'))
     return `extension ${name} is installed, but the VM has no guest agent device: enable the guest agent in the VM settings`;

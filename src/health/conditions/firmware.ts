@@ -16,7 +16,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
     stage: 'parts',
     async check(input) {
       const machines = input.nodes.filter(({ spec }) => !isContainer(spec));
-      if (machines.length === 0) return skipped('the kernel of a container is that of its host');
+      if (machines.length === 0) return skipped('containers use the kernel of their host');
       const answers = await askEach(input, machines, async (node) =>
         findMissingFirmware(await nodes.readerOf(node).kernelLog()),
       );

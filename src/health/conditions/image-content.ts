@@ -46,7 +46,7 @@ function problemOf({ extensions, schematic }: BootedImage, wanted: WantedImage |
   );
   const parts = [
     ...(added.length === 0 ? [] : [`the image does not have ${added.join(', ')}`]),
-    ...(removed.length === 0 ? [] : [`it has ${removed.join(', ')}, which the file does not name`]),
+    ...(removed.length === 0 ? [] : [`it has ${removed.join(', ')}, which the cluster file does not list`]),
   ];
   return parts.length === 0 ? undefined : parts.join('; ');
 }

@@ -85,7 +85,7 @@ function clusterFacts({ kubernetes, signal }: HealthInput): ClusterFacts {
       const found = nodes.find(
         ({ name, internalIps }) => name === node.spec.name || (address !== undefined && internalIps.includes(address)),
       );
-      return found ?? 'Kubernetes knows no such node';
+      return found ?? 'Kubernetes has no such node';
     },
     async configMap(place) {
       if (kubernetes.kind === 'closed') throw new IchorError('unreachable', kubernetes.why);

@@ -21,7 +21,7 @@ export const staticPods: HealthCheck = {
       if (problems.length > 0) return problems.join(', ');
       // Ask the API server directly, since its pod may have no readiness probe.
       const why = await input.whyApiServerIsDown?.(node.address);
-      if (why?.includes('ECONNREFUSED') === true) return 'kube-apiserver runs, and does not listen';
-      return why === undefined ? undefined : `kube-apiserver runs, and is not ready: ${why}`;
+      if (why?.includes('ECONNREFUSED') === true) return 'kube-apiserver is running but not listening';
+      return why === undefined ? undefined : `kube-apiserver is running but not ready: ${why}`;
     }),
 };

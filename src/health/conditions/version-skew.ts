@@ -9,7 +9,7 @@ import { withMore } from '../part-verdict.ts';
 
 export const versionSkew: HealthCheck = {
   name: 'version-skew',
-  title: 'kubelets fit the API server and their Talos',
+  title: 'kubelet versions are compatible',
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async (session) => {

@@ -32,7 +32,7 @@ async function problemOf(node: OpenNode, signal: AbortSignal): Promise<string | 
   ]);
   const problems = [...ids].flatMap((id) => {
     const status = known.get(id);
-    if (status === undefined) return [`${id} is not there`];
+    if (status === undefined) return [`${id} does not exist`];
     const { phase, type, errorMessage } = status;
     if (phase !== 'ready') return [`${id} is ${phase}${errorMessage === '' ? '' : ` (${errorMessage})`}`];
     const isMounted = !id.startsWith('u-') || mounted.has(id) || type === 'directory';

@@ -138,10 +138,10 @@ function leftoversIn({
   return [
     ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
     ...pausedGitOps.map(({ object }) => `${object} is paused`),
-    ...(areManifestsDue ? ["Talos' manifests have changed, and their objects are not updated"] : []),
+    ...(areManifestsDue ? ["Talos' manifests have changed, but their objects have not been updated"] : []),
     ...nodes.flatMap(({ node, facts }) => [
       ...(valueOf(facts.kubernetesNode)?.areGatesDue ? [`the gates have not passed since ${node} was disrupted`] : []),
-      ...(valueOf(facts.config)?.rebuiltFor ? [`the rebuild of ${node} has not ended`] : []),
+      ...(valueOf(facts.config)?.rebuiltFor ? [`the rebuild of ${node} has not finished`] : []),
     ]),
   ];
 }

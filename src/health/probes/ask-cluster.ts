@@ -7,12 +7,12 @@ import { fails, holds, waits, type ProbeAnswer } from '../../observe/probes/answ
 
 export async function askCluster(probe: ClusterProbe, input: HealthInput): Promise<ProbeAnswer> {
   const { kubernetes, signal } = input;
-  if (kubernetes.kind === 'closed') return fails(`${describeProbe(probe)}: could not be asked: ${kubernetes.why}`);
+  if (kubernetes.kind === 'closed') return fails(`${describeProbe(probe)}: could not be checked: ${kubernetes.why}`);
   try {
     return await askClusterProbe(probe, kubernetes.session, signal);
   } catch (reason) {
     signal.throwIfAborted();
-    return fails(`${describeProbe(probe)}: could not be asked: ${messageOf(reason)}`);
+    return fails(`${describeProbe(probe)}: could not be checked: ${messageOf(reason)}`);
   }
 }
 
@@ -59,7 +59,7 @@ function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
     const ill = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
     if (ill !== undefined) return waits(`Longhorn does not use ${name}: ${ill.message || ill.reason}`);
     const full = disks.find((disk) => !isTrue(disk.conditions, 'Schedulable'));
-    if (full !== undefined) return waits(`Longhorn puts no volumes on ${full.path} of ${name}`);
+    if (full !== undefined) return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}`);
   }
   const disks = nodes.flatMap((node) => node.disks).length;
   return disks === 0

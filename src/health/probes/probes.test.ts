@@ -52,10 +52,10 @@ describe('at the Node object', () => {
     expect(answer).toMatchObject({ kind, text: expect.stringContaining(text) });
   });
 
-  test('without one it could not be asked, and does not hold', async () => {
-    const asked = { reader, configMap, kubernetesNode: async () => 'Kubernetes knows no such node' };
+  test('without one it could not be checked, and does not hold', async () => {
+    const asked = { reader, configMap, kubernetesNode: async () => 'Kubernetes has no such node' };
     const answer = await askNode({ kind: 'allocatable', resource: 'nvidia.com/gpu' }, asked, signal);
-    expect(answer).toMatchObject({ kind: 'fails', text: expect.stringContaining('could not be asked') });
+    expect(answer).toMatchObject({ kind: 'fails', text: expect.stringContaining('could not be checked') });
   });
 });
 
@@ -63,7 +63,7 @@ test('a call that the node refuses is an answer with its reason', async () => {
   const asked = { reader, configMap, kubernetesNode: async () => NODE };
   expect(await askNode({ kind: 'service', id: 'ext-iscsid' }, asked, signal)).toMatchObject({
     kind: 'fails',
-    text: expect.stringMatching(/^ext-iscsid is Running: could not be asked: ./),
+    text: expect.stringMatching(/^ext-iscsid is Running: could not be checked: ./),
   });
 });
 
@@ -88,7 +88,7 @@ describe('in the cluster', () => {
     const input = await inputWith({ kind: 'closed', why: 'no control plane answered' });
     expect(await askCluster({ kind: 'runtime-class', handler: 'kata' }, input)).toMatchObject({
       kind: 'fails',
-      text: expect.stringContaining('could not be asked: no control plane answered'),
+      text: expect.stringContaining('could not be checked: no control plane answered'),
     });
   });
 });

@@ -14,7 +14,7 @@ export function asUnreachable(
   const [first] = ports;
   const power = powerOf(node);
   const isOn = power?.state === 'on';
-  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it boots, or hangs.` : ''}${quorumNote(node, evidence)}`;
+  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it is booting or hung.` : ''}${quorumNote(node, evidence)}`;
   // These port states suggest a problem on this computer, so override the rule's remedy, which assumes a fault on the node.
   const isBarred =
     first !== undefined &&

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 export const clientCertificateUsage: Rule = {
   id: 'client-certificate-usage',
   part: 'client',
-  title: 'Talos refuses an old client certificate',
+  title: 'Talos rejects an old client certificate',
   why: 'From Talos 1.12 on, a client certificate needs the key usage for client authentication, which old ones lack.',
   remedy: 'Run `ichor talosconfig`.',
   texts: { talos: ['certificate specifies an incompatible key usage'] },

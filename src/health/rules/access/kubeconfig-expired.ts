@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 export const kubeconfigExpired: Rule = {
   id: 'kubeconfig-expired',
   part: 'client',
-  title: 'The API server refuses your kubeconfig',
+  title: 'The API server rejects your kubeconfig',
   why: 'Its certificate has expired, or belongs to a CA that the cluster no longer has.',
   remedy: 'Run `ichor kubeconfig`.',
   texts: { other: ['You must be logged in to the server'] },

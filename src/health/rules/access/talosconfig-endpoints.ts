@@ -7,7 +7,7 @@ export const talosconfigEndpoints: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'Your talosconfig has the wrong endpoints',
-  why: 'Only control planes forward calls to other nodes, and the VIP is gone exactly when etcd is down.',
+  why: 'Only control planes forward calls to other nodes, and the VIP is unavailable whenever etcd is down.',
   remedy: 'Run `ichor talosconfig`.',
   texts: { talos: ['no request forwarding'] },
   find: inFindings('talosconfig-endpoints'),

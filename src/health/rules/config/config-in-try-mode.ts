@@ -14,11 +14,12 @@ export const configInTryMode: Rule = {
     ({ facts: { configTrial } }) =>
       configTrial?.isTried === true && {
         summary: (nodes, isPlural) =>
-          `${nodes} ${isPlural ? 'run' : 'runs'} a config in try mode, which Talos reverts when the time is over`,
-        evidence: ['its running config is not the one for its next boot'],
+          `${nodes} ${isPlural ? 'run' : 'runs'} a config in try mode, which Talos reverts when the timeout expires`,
+        evidence: ['its running config differs from the config stored for its next boot'],
         ...(configTrial.isWanted !== true && {
           subject: 'foreign',
-          remedy: 'This config differs from the file. Send the node no other config until Talos has reverted it.',
+          remedy:
+            'This config differs from the cluster file. Do not apply another config to the node until Talos has reverted it.',
         }),
       },
   ),

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 export const configUnknownKeys: Rule = {
   id: 'config-unknown-keys',
   part: 'machine',
-  title: 'Talos does not know a key of the config',
+  title: 'The config has a key that Talos does not recognise',
   why: 'The key is misspelt, or newer than the Talos version on the node.',
   remedy: '`ichor check` names the file and line.',
   texts: { talos: ['unknown keys found during decoding', 'failed to validate config acquired via'] },

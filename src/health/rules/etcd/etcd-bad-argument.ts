@@ -6,7 +6,7 @@ export const etcdBadArgument: Rule = {
   part: 'etcd-member',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'etcd refuses an argument',
+  title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
   remedy: 'Correct or remove the argument in the cluster file, and run `ichor apply`.',
   texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },

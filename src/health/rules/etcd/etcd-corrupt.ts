@@ -7,7 +7,7 @@ export const etcdCorrupt: Rule = {
   part: 'etcd',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'The data of an etcd member differs from that of the others',
+  title: "An etcd member's data is inconsistent with the other members",
   why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
   remedy:
     '`ichor etcd alarms` names the member. Reset that control plane, and run `ichor apply`. Do not disarm the alarm until then.',

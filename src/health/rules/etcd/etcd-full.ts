@@ -7,7 +7,7 @@ export const etcdFull: Rule = {
   part: 'etcd',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'etcd is over its quota, and the cluster takes no writes',
+  title: 'etcd is over its quota, and the cluster rejects writes',
   why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
   remedy:
     'Run `ichor etcd defrag`. If the data itself is too large, raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run `ichor apply`.',

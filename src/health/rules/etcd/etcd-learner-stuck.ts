@@ -7,8 +7,8 @@ export const etcdLearnerStuck: Rule = {
   part: 'etcd',
   follows: ['link', 'peers', 'disk'],
   reads: ['observation'],
-  title: 'The etcd member stays a learner',
-  why: 'The learner does not catch up with the leader, so Talos cannot promote it. Up to three minutes are normal.',
+  title: 'The etcd member is stuck as a learner',
+  why: 'The learner is not catching up with the leader, so Talos cannot promote it. Up to three minutes is normal.',
   remedy:
     "Check the node's disk, and port 2380 between the control planes. To start again: `ichor reset NODE`, then `ichor apply`.",
   texts: { etcd: ['can only promote a learner member which is in sync with leader'] },

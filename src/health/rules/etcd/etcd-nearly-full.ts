@@ -12,7 +12,7 @@ export const etcdNearlyFull: Rule = {
   reads: ['node-state'],
   fails: 'status',
   title: 'etcd is near its quota',
-  why: 'At the quota the cluster stops taking writes.',
+  why: 'Once etcd reaches its quota, the cluster rejects writes.',
   remedy: 'Run `ichor etcd defrag`.',
   find: onNodes((node, evidence) => {
     const [size, quota] = [node.etcd?.sizeBytes ?? 0, node.config?.etcdQuotaBytes ?? Infinity];

@@ -8,7 +8,7 @@ export const etcdNoQuorum: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'etcd has no quorum',
-  why: 'Most of its members are down or cut off. Kubernetes and the VIP stop, and running pods go on.',
+  why: 'Most of its members are down or cut off. Kubernetes and the VIP stop working, but existing pods keep running.',
   remedy:
     'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
   texts: { etcd: ['etcdserver: no leader'] },

@@ -5,7 +5,7 @@ export const etcdOldData: Rule = {
   id: 'etcd-old-data',
   part: 'etcd-member',
   reads: ['observation'],
-  title: 'The control plane has etcd data from earlier',
+  title: 'The control plane already has etcd data',
   why: 'The node was bootstrapped before, or was removed from etcd and kept its data.',
   remedy:
     'If the node is a running etcd member, nothing is wrong. Otherwise wipe that node alone: `ichor reset NODE EPHEMERAL --no-graceful`.',

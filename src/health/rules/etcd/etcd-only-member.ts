@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 export const etcdOnlyMember: Rule = {
   id: 'etcd-only-member',
   part: 'etcd',
-  title: 'The only member of etcd cannot hand over or leave',
+  title: 'The only etcd member cannot transfer leadership or leave',
   why: 'There is no other member.',
   remedy: 'Add control planes first. To wipe the only one anyway, use `ichor reset NODE --no-graceful`.',
   texts: { talos: ['cannot forfeit leadership, only one member'] },

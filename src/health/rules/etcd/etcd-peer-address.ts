@@ -5,7 +5,7 @@ export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
   part: 'peers',
   reads: ['connections', 'logs', 'node-state'],
-  title: 'etcd calls a member at an address that the member does not have',
+  title: 'An etcd member does not have its advertised peer address',
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old lease.',
   remedy:
     'Bring that network back, or set `network.subnet` to the network that the control planes share, and run `ichor apply`.',
@@ -18,7 +18,7 @@ export const etcdPeerAddress: Rule = {
       !evidence.findings.some(({ rule }) => rule === 'etcd-member-unnamed') &&
       node.facts.etcd?.kind === 'silent' && {
         involves: namesOf(controlPlaneEvidence(evidence)),
-        evidence: lost.map((ip) => `etcd calls ${ip}:2380, and no control plane has that address`),
+        evidence: lost.map((ip) => `etcd dials ${ip}:2380, but no control plane has that address`),
       }
     );
   }),

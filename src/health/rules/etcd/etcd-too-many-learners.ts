@@ -7,7 +7,7 @@ export const etcdTooManyLearners: Rule = {
   severity: 'warning',
   reads: ['logs'],
   normalDuring: ['boot', 'run'],
-  title: 'etcd takes only one learner at a time',
+  title: 'etcd allows only one learner at a time',
   why: 'Another control plane is joining, or a learner is left over from one that failed.',
   remedy: 'Wait for the other control plane to join. Remove a dead learner with `ichor remove NAME`.',
   texts: { etcd: ['too many learner members in cluster'] },

@@ -6,7 +6,7 @@ export const etcdUnlistedMember: Rule = {
   part: 'etcd',
   severity: 'warning',
   reads: ['observation'],
-  title: 'etcd has a member that the file lacks',
+  title: 'etcd has a member that is not in the cluster file',
   why: 'A machine was removed without leaving etcd. Its member still counts towards quorum.',
   remedy: 'Remove the member with `ichor remove NAME`, or add its node to the cluster file.',
   find: inFindings('etcd-member-unnamed'),

@@ -7,7 +7,7 @@ export const extensionCrashes: Rule = {
   follows: ['link', 'gateway', 'dns', 'extensions'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'The service of an extension keeps crashing',
+  title: 'An extension service keeps crashing',
   why: 'The last line of its log usually names the reason.',
   remedy: '`ichor services NODE` names the service, and `ichor logs NODE SERVICE` shows its log.',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/) })),

@@ -7,8 +7,8 @@ export const extensionMissing: Rule = {
   part: 'extensions',
   reads: ['observation'],
   normalDuring: ['run'],
-  title: 'The node lacks an extension that the file has',
-  why: 'Extensions come with the image, so only an upgrade brings them. A new config does not.',
+  title: 'The node lacks an extension that the cluster file lists',
+  why: 'Extensions are part of the image, so only an upgrade installs them. A new config does not.',
   remedy: 'Run `ichor apply`: it upgrades the node to the image with the extension.',
   find: onNodes(
     ({ facts: { extensions }, wanted, isContainer }) =>

@@ -6,7 +6,7 @@ export const extensionWaits: Rule = {
   part: 'extensions',
   follows: ['time', 'extensions'],
   reads: ['observation'],
-  title: 'The service of an extension waits',
+  title: 'An extension service is waiting to start',
   why: 'The service needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
   remedy: 'Add the missing feature or config to the cluster file, or remove the extension. Then run `ichor apply`.',
   texts: { talos: ['Waiting for … extension service config'] },

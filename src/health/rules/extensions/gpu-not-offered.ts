@@ -6,7 +6,7 @@ export const gpuNotOffered: Rule = {
   part: 'workloads',
   follows: ['extensions', 'node'],
   reads: ['pods'],
-  title: 'Pods wait for a GPU, and no node offers one',
+  title: 'Pods are waiting for a GPU, but no node offers one',
   why: 'The driver is missing on the node, or the device plugin does not run there.',
   remedy: '`ichor status --evidence` checks each step from the extension to the device plugin.',
   texts: { other: ['Insufficient nvidia.com/gpu', 'Insufficient amd.com/gpu'] },

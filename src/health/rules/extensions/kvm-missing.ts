@@ -5,7 +5,7 @@ export const kvmMissing: Rule = {
   id: 'kvm-missing',
   part: 'workloads',
   reads: ['pods'],
-  title: 'A pod needs KVM, and its node has none',
+  title: 'A pod needs KVM, but its node does not provide it',
   why: 'The node is a VM without nested virtualization, or virtualization is off in the firmware.',
   remedy: "Set the VM's CPU type to `host`, and switch nested virtualization on.",
   texts: { other: ['/dev/kvm: no such file', 'Could not access KVM kernel module'] },

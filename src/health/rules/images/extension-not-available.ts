@@ -3,8 +3,8 @@ import type { Rule } from '../../rule.ts';
 export const extensionNotAvailable: Rule = {
   id: 'extension-not-available',
   part: 'images',
-  title: 'The Image Factory has no such extension for this Talos',
+  title: 'The Image Factory has no such extension for this Talos version',
   why: 'The extension is misspelt, was renamed, or came with a later version.',
-  remedy: '`ichor check` names the extension that you mean.',
+  remedy: '`ichor check` suggests the correct name.',
   texts: { other: ['official extension … is not available for Talos version'] },
 };

@@ -7,10 +7,10 @@ export const registryTls: Rule = {
   follows: ['time'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'The node does not trust the registry, or speaks HTTPS to a plain one',
+  title: 'The node does not trust the registry, or uses HTTPS for an HTTP registry',
   why: "The mirror's scheme is wrong, or its CA is not in the config.",
   remedy:
-    'Write `http://` for a plain mirror, without TLS settings. Otherwise add its CA with a RegistryTLSConfig patch.',
+    'Use `http://` for a plain HTTP mirror, without TLS settings. Otherwise add its CA with a RegistryTLSConfig patch.',
   texts: {
     talos: [
       'TLS config specified for non-HTTPS registry',

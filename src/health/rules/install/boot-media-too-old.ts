@@ -6,7 +6,7 @@ export const bootMediaTooOld: Rule = {
   part: 'install',
   reads: ['observation'],
   title: "The boot image is too old for the node's config",
-  why: 'The node in maintenance mode checks the config by its own version, and refuses documents that it does not know.',
+  why: 'The node in maintenance mode validates the config against its own Talos version, and rejects documents that it does not know.',
   remedy: 'Boot the node with the Talos version in the cluster file. `ichor image urls` lists the images.',
   texts: { talos: ['error decoding document … not registered'] },
   find: inFindings('boot-media-too-old'),

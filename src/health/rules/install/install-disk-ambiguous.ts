@@ -5,7 +5,7 @@ export const installDiskAmbiguous: Rule = {
   id: 'install-disk-ambiguous',
   part: 'install',
   reads: ['observation'],
-  title: 'Several disks match the install disk',
+  title: 'Several disks match the install disk selector',
   why: 'Talos overwrites the first one that it finds.',
   remedy: 'Set `install.disk` to the selector that `ichor discover` shows for the disk.',
   find: inFindings('install-disk-ambiguous'),

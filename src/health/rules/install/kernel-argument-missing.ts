@@ -8,7 +8,7 @@ export const kernelArgumentMissing: Rule = {
   severity: 'warning',
   reads: ['observation'],
   normalDuring: ['run'],
-  title: 'The kernel lacks an argument that the file has',
+  title: 'The kernel lacks an argument that the cluster file lists',
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
   remedy: 'Put the argument under `image.kernelArgs`, and run `ichor apply`.',
   find: onNodes(

@@ -6,12 +6,12 @@ export const platformDiffers: Rule = {
   part: 'install',
   severity: 'warning',
   reads: ['observation'],
-  title: 'The node runs the image of another platform',
+  title: 'The node runs an image for a different platform',
   why: 'A metal image ignores cloud-init, and the next upgrade would change the platform.',
   remedy: 'Set `platform` correctly in the cluster file, and boot the machine from the image for that platform.',
   find: onAnyNode(({ facts, wanted }) => ({
     evidence: (facts.kernelArgs?.commandLine ?? [])
       .filter((word) => word.startsWith('talos.platform=') && word !== `talos.platform=${wanted.platform}`)
-      .map((word) => `it runs with ${word}, and the file says ${wanted.platform}`),
+      .map((word) => `it runs with ${word}, but the cluster file specifies ${wanted.platform}`),
   })),
 };

@@ -6,7 +6,7 @@ export const runsFromOtherDisk: Rule = {
   part: 'install',
   severity: 'warning',
   reads: ['observation'],
-  title: 'Talos runs from another disk than the file names',
+  title: 'Talos runs from a different disk than the cluster file specifies',
   why: 'A disk image on a USB drive or SD card counts as an installed system, so Talos never installs.',
   remedy: 'Correct `install.disk`, or boot the machine from an ISO and reinstall it.',
   find: inFindings('install-disk-is-another'),

@@ -8,7 +8,7 @@ export const talosVersionDiffers: Rule = {
   severity: 'warning',
   reads: ['observation'],
   normalDuring: ['run'],
-  title: 'The node runs another Talos than the file says',
+  title: 'The Talos version differs from the cluster file',
   why: 'A config never changes the version: only an upgrade does. If it was upgraded, the node fell back because its first boot failed, or it booted from the network or a USB drive.',
   remedy:
     'Run `ichor apply`. If the node comes back with the old version again, put the disk first in the boot order, and read the console.',
@@ -16,7 +16,7 @@ export const talosVersionDiffers: Rule = {
     ({ facts, wanted }) =>
       facts.talos !== undefined &&
       facts.talos !== comparedVersion(wanted.talos) && {
-        evidence: [`it runs ${facts.talos}, and the file says ${wanted.talos}`],
+        evidence: [`it runs ${facts.talos}, but the cluster file specifies ${wanted.talos}`],
       },
   ),
 };

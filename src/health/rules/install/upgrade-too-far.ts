@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 export const upgradeTooFar: Rule = {
   id: 'upgrade-too-far',
   part: 'install',
-  title: 'The installer refuses this version step',
+  title: 'The installer does not support this upgrade path',
   why: 'One Talos upgrade can span only a few minor versions.',
   remedy: 'Set the target version in the cluster file: `ichor apply` goes through the versions in between.',
   texts: { talosctl: ['is too old to upgrade to Talos', 'is too new to downgrade to Talos'] },

@@ -6,9 +6,9 @@ export const wipesAtEveryBoot: Rule = {
   part: 'install',
   severity: 'warning',
   reads: ['observation'],
-  title: 'The node was booted with the argument that wipes it',
+  title: 'The node was booted with a kernel argument that wipes it',
   why: 'With `talos.experimental.wipe` in a schematic or boot script, the node loses its config and data at every boot.',
-  remedy: 'Take the argument out of `image.kernelArgs` and of the boot script before the next reboot.',
+  remedy: 'Remove the argument from `image.kernelArgs` and from the boot script before the next reboot.',
   find: onAnyNode(({ facts }) => ({
     evidence: (facts.kernelArgs?.commandLine ?? [])
       .filter((word) => word.startsWith('talos.experimental.wipe='))

@@ -9,7 +9,7 @@ export const apiServerCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
   why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
-  remedy: '`ichor logs NODE kube-apiserver` shows its log, also while the Kubernetes API is down.',
+  remedy: '`ichor logs NODE kube-apiserver` shows its log, even while the Kubernetes API is down.',
   find: onNodes((node, evidence) => ({
     involves: node.facts.etcd?.kind === 'silent' ? namesOf(controlPlaneEvidence(evidence)) : [],
     evidence: crashesOf(node, /^kube-apiserver/),

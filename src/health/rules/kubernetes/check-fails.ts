@@ -10,7 +10,7 @@ export const checkFails: Rule = {
   follows: PARTS.filter((part) => part !== 'bundle' && part !== 'client' && part !== 'upkeep' && part !== 'health'),
   reads: ['observation'],
   title: 'A health check fails',
-  why: 'The doctor has no rule that tells the cause.',
+  why: 'The doctor has no rule that identifies the cause.',
   remedy: '`ichor status --evidence` shows what the check saw.',
   find: ({ conditions, nodes }) =>
     conditions

@@ -5,7 +5,7 @@ export const ciliumCapabilities: Rule = {
   id: 'cilium-capabilities',
   part: 'cni',
   reads: ['pods'],
-  title: 'Cilium asks for rights that Talos does not give',
+  title: 'Cilium requests capabilities that Talos does not grant',
   why: 'Talos refuses the capability SYS_MODULE, and mounts the cgroup file system itself.',
   remedy:
     "Use `network.cni: {cilium: …}`, which sets Talos' values. In your own values drop SYS_MODULE, and set `cgroup.autoMount.enabled: false`.",

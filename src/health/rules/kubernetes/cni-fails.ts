@@ -22,8 +22,8 @@ export const cniFails: Rule = {
   reads: ['pods'],
   normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
-  why: "The CNI's agent there is not ready, so new pods get no network. Pods that already run may go on.",
-  remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, go back to the one before.",
+  why: "The CNI's agent there is not ready, so new pods get no network. Existing pods may keep working.",
+  remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, roll it back.",
   texts: { containerd: ['failed to setup network for sandbox'] },
   find: either(
     onPods((pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),

@@ -6,7 +6,7 @@ export const controlPlaneBadArgument: Rule = {
   part: 'control-plane',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'A component of the control plane refuses an argument',
+  title: 'A control plane component rejects an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   remedy:
     'Correct or remove the argument in the cluster file, and run `ichor apply`. That works while the Kubernetes API is down.',

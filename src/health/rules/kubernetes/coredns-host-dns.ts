@@ -6,7 +6,7 @@ export const corednsHostDns: Rule = {
   part: 'cni',
   follows: ['dns'],
   reads: ['pods'],
-  title: "CoreDNS does not reach the node's resolver",
+  title: "CoreDNS cannot reach the node's resolver",
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",
   remedy: 'Set `machine.features.hostDNS.forwardKubeDNSToHost: false` in a patch, and run `ichor apply`.',
   texts: { other: ['169.254.116.108:53: i/o timeout'] },

@@ -6,7 +6,7 @@ export const kubeletBadSetting: Rule = {
   part: 'kubelet',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'The kubelet refuses a setting',
+  title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   remedy:
     'Correct or remove the setting in the cluster file, and run `ichor apply`. If it was set on the node by hand, add `--prune`.',

@@ -6,7 +6,7 @@ export const kubeletStopped: Rule = {
   part: 'kubelet',
   follows: ['runtime', 'kubelet'],
   reads: ['observation'],
-  title: 'The kubelet has stopped, and Talos has given up on it',
+  title: 'The kubelet has stopped, and Talos no longer restarts it',
   why: 'Its container is left over after a crash of containerd. Kubernetes may still show the Node as Ready, while new pods stay Pending.',
   remedy: 'Run `ichor reboot NODE`.',
   texts: { containerd: ['cannot delete running task'] },

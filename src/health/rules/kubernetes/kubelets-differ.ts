@@ -9,7 +9,7 @@ export const kubeletsDiffer: Rule = {
   normalDuring: ['run'],
   title: 'The kubelets run different versions',
   why: 'An upgrade of Kubernetes is under way, or was interrupted.',
-  remedy: 'Run `ichor apply`: it goes on where the upgrade stopped.',
+  remedy: 'Run `ichor apply`: it resumes where the upgrade stopped.',
   texts: { talosctl: ['config version mismatch'] },
   find: onCluster(({ kubernetes, kubernetesUpgrade }) => {
     const nodes = kubernetes?.nodes ?? [];

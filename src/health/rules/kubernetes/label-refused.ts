@@ -6,9 +6,9 @@ export const labelRefused: Rule = {
   part: 'node',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
-  title: 'Kubernetes refuses a label of the node',
+  title: 'Kubernetes rejects a node label',
   why: 'A worker may not set labels such as node-role.kubernetes.io itself. Talos then applies none of its labels and annotations.',
-  remedy: 'Take the label out of the file, run `ichor apply`, and set it with kubectl.',
+  remedy: 'Remove the label from the cluster file, run `ichor apply`, and set it with kubectl.',
   texts: { apiserver: ['is not allowed to modify labels'] },
   find: onNodes(({ problems = [] }) => ({
     evidence: problems.flatMap(({ kind, message }) => (kind === 'label' ? message : [])),

@@ -7,7 +7,7 @@ export const manifestFails: Rule = {
   follows: ['gateway', 'dns', 'etcd', 'control-plane', 'api'],
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
-  why: 'A URL in `extraManifests` is wrong or out of reach, or an inline manifest is invalid.',
+  why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
   remedy: 'Correct the manifest in the file, and run `ichor apply`.',
   texts: { talos: ['k8s.ExtraManifestController … error downloading', 'k8s.ManifestApplyController … error creating'] },
   find: inLogs('controller-runtime'),

@@ -7,8 +7,8 @@ export const nodeCordoned: Rule = {
   reads: ['observation'],
   restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',
-  why: 'It takes no new pods. Somebody cordoned it, or a drain was interrupted.',
-  remedy: '`ichor apply` finishes what a run of Ichor began. Otherwise run `kubectl uncordon NODE`.',
+  why: 'No new pods are scheduled on it. Somebody cordoned it, or a drain was interrupted.',
+  remedy: '`ichor apply` resumes an interrupted Ichor run. Otherwise run `kubectl uncordon NODE`.',
   texts: { other: ['SchedulingDisabled'] },
   find: onNodes(
     ({ facts: { kubernetesNode } }, { run }) =>

@@ -26,8 +26,8 @@ export const nodeNotReady: Rule = {
   restates: ['nodes-ready'],
   normalDuring: ['boot', 'run'],
   title: 'The Node is not Ready',
-  why: 'Its kubelet reports a problem, or does not reach the API server.',
-  remedy: '`ichor logs NODE kubelet` shows what the kubelet says.',
+  why: 'Its kubelet reports a problem, or cannot reach the API server.',
+  remedy: '`ichor logs NODE kubelet` shows the kubelet log.',
   find: onAnyNode(
     ({ facts: { kubernetesNode } }) =>
       kubernetesNode?.ready === false && { evidence: [kubernetesNode.why ?? 'Ready is not True'] },

@@ -24,12 +24,12 @@ export const nodeNotRegistered: Rule = {
   restates: ['nodes-registered'],
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
-  why: 'The kubelet has not registered: it does not reach the endpoint, its token is refused, or its Node was deleted.',
-  remedy: '`ichor logs NODE kubelet` shows why. After a deleted Node, `ichor apply` restarts the kubelet.',
+  why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',
+  remedy: '`ichor logs NODE kubelet` shows why. If the Node was deleted, `ichor apply` restarts the kubelet.',
   find: onNodes(
     (node) =>
       node.facts.kubernetesNode === null && {
-        evidence: ['the API server answers, and does not list it', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
+        evidence: ['the API server answers, but does not list the Node', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
       },
   ),
 };

@@ -6,8 +6,8 @@ export const podSecurity: Rule = {
   id: 'pod-security',
   part: 'workloads',
   reads: ['pods'],
-  title: 'Pod Security refuses pods',
-  why: 'Talos enforces the level baseline outside kube-system, which forbids host paths and privileged pods.',
+  title: 'Pod Security rejects pods',
+  why: 'Talos enforces the baseline level outside kube-system, which forbids host paths and privileged pods.',
   remedy:
     'If the workload needs host paths or privileges, run `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
   texts: { apiserver: ['violates PodSecurity'] },

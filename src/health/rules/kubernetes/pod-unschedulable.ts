@@ -8,8 +8,8 @@ export const podUnschedulable: Rule = {
   follows: ['machine', 'disk', 'kubelet', 'extensions', 'cni', 'node', 'workloads'],
   reads: ['pods'],
   normalDuring: ['run'],
-  title: 'No node can take a pod',
-  why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes take no workloads by default.',
+  title: 'A pod cannot be scheduled on any node',
+  why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
   remedy:
     "Add a worker, or set `scheduling: true` in the file, and run `ichor apply`. Otherwise lower the pod's requests.",
   texts: { other: ['nodes are available'] },

@@ -6,7 +6,7 @@ export const servingCertificatePending: Rule = {
   part: 'node',
   reads: ['symptoms', 'system-workloads'],
   restates: ['no-diagnostics', 'certificates'],
-  title: "Nobody approves the kubelet's serving certificate",
+  title: "The kubelet's serving certificate has not been approved",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
   remedy:
     'Approve the request with `kubectl certificate approve`, and install kubelet-serving-cert-approver so that renewals work.',

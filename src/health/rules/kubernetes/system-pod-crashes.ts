@@ -28,7 +28,7 @@ export const systemPodCrashes: Rule = {
   reads: ['pods'],
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
-  remedy: '`kubectl logs --previous` shows the log of its last try.',
+  remedy: '`kubectl logs --previous` shows the log of the crashed container.',
   find: onPods((pod) =>
     SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],
   ),

@@ -14,7 +14,9 @@ export const clockWrong: Rule = {
     ({ now }, { at }) =>
       now !== undefined &&
       Math.abs(now - at) > 10 * 60_000 && {
-        evidence: [`the node says ${new Date(now).toISOString()}, this computer ${new Date(at).toISOString()}`],
+        evidence: [
+          `the node reports ${new Date(now).toISOString()}, but this computer reports ${new Date(at).toISOString()}`,
+        ],
       },
   ),
 };

@@ -5,7 +5,7 @@ export const factsUnreported: Rule = {
   id: 'facts-unreported',
   part: 'machine',
   reads: ['observation'],
-  title: 'The node did not answer every question',
+  title: 'The node did not answer every query',
   why: 'The node is overloaded, or a Talos service hangs.',
   remedy: 'Try again. If the problem persists, read `ichor logs NODE machined`.',
   severity: 'warning',

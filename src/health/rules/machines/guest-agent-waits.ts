@@ -5,10 +5,10 @@ export const guestAgentWaits: Rule = {
   id: 'guest-agent-waits',
   part: 'extensions',
   reads: ['observation'],
-  title: 'The QEMU guest agent does not run',
+  title: 'The QEMU guest agent is not running',
   why: "The agent needs both the extension in the image and the VM's agent option. The device appears only after a stop and start of the VM.",
   remedy:
-    "Switch the VM's agent option on, then stop and start the VM. On metal, take `qemu-guest-agent` out of the image.",
+    "Switch the VM's agent option on, then stop and start the VM. On metal, remove `qemu-guest-agent` from the image.",
   texts: { other: ['QEMU guest agent is not running', 'org.qemu.guest_agent.0'] },
   find: onNodes((node) => {
     const agent = serviceOf(node, 'ext-qemu-guest-agent');

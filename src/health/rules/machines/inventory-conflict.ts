@@ -5,9 +5,9 @@ export const inventoryConflict: Rule = {
   id: 'inventory-conflict',
   part: 'upkeep',
   reads: ['observation'],
-  title: 'The machine is not what the file says',
+  title: 'The machine does not match the cluster file',
   why: 'Its name, role or address belongs to another node, so Ichor changes nothing on it.',
-  remedy: 'Correct the file.',
+  remedy: 'Correct the cluster file.',
   fails: 'status',
   find: onAnyNode(
     ({ name, conflict }) =>

@@ -17,7 +17,7 @@ export const nodeStarting: Rule = {
     const upMs = (now ?? at) - Math.min(...Object.values(starts));
     return (
       (stage.stage === 'installing' || Math.abs(upMs) < BOOT_MS) && {
-        evidence: [`its stage is ${stage.stage}, and Talos does not call it ready yet`],
+        evidence: [`its stage is ${stage.stage}, and Talos does not report it as ready yet`],
       }
     );
   }),

@@ -5,8 +5,8 @@ export const talosControllerPanics: Rule = {
   id: 'talos-controller-panics',
   part: 'machine',
   reads: ['logs'],
-  title: 'A controller of Talos keeps crashing',
-  why: 'This is a bug in Talos. What the controller manages, such as volumes or links, no longer changes.',
+  title: 'A Talos controller keeps crashing',
+  why: 'This is a bug in Talos. The resources that the controller manages, such as volumes or links, are no longer updated.',
   remedy: 'Save `ichor logs NODE controller-runtime` for a bug report to Talos, and run `ichor reboot NODE`.',
   texts: { talos: ['controller failed … panicked'] },
   find: onNodes((node, _, matches) => {

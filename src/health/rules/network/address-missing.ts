@@ -7,7 +7,7 @@ export const addressMissing: Rule = {
   severity: 'warning',
   reads: ['node-state'],
   fails: 'run',
-  title: 'The node does not have the address that the file gives it',
+  title: 'The node does not have the address that the cluster file specifies',
   why: 'Its config is for a link that is down or missing, or was never applied.',
   remedy: '`ichor plan` shows the difference, and `ichor apply` moves the node.',
   find: onNodes((node) => {

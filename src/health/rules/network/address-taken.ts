@@ -29,7 +29,8 @@ export const addressTaken: Rule = {
       message: `Another machine answers ARP for ${claims[0]?.ip === evidence.vip ? 'the VIP ' : ''}${claims[0]?.ip}`,
       involves: claims.map(({ viewer }) => viewer.name),
       evidence: claims.map(
-        ({ viewer, ip, mac }) => `${viewer.name} sends packets for ${ip} to ${mac}, which is no MAC of ${owner.name}`,
+        ({ viewer, ip, mac }) =>
+          `${viewer.name} sends packets for ${ip} to ${mac}, which is not a MAC address of ${owner.name}`,
       ),
     };
   }),

@@ -13,7 +13,7 @@ export const dnsFails: Rule = {
   follows: ['link', 'gateway'],
   reads: ['connections'],
   title: 'No name server answers the node',
-  why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods lose outside names too.",
+  why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods cannot resolve external names either.",
   remedy: 'Let the node reach its name servers on port 53, or set other `network.nameservers` and run `ichor apply`.',
   texts: { talos: ['lookup … server misbehaving', 'lookup … i/o timeout'] },
   find: onNodes(

@@ -12,7 +12,7 @@ const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | '
     remedy: 'Add the name to `certSANs` in the file, and run `ichor apply`.',
   },
   certificate: {
-    message: 'The endpoint shows no valid certificate of this cluster',
+    message: 'The endpoint does not present a valid certificate for this cluster',
     remedy:
       "Check that the endpoint's address leads to this cluster, and that a load balancer passes TCP through instead of terminating TLS.",
   },
@@ -24,9 +24,9 @@ export const endpointDown: Rule = {
   part: 'endpoint',
   reads: ['observation'],
   title: 'The endpoint does not answer',
-  why: 'An API server is ready, but clients and joining nodes do not reach it at the address in `endpoint`.',
+  why: 'An API server is ready, but clients and joining nodes cannot reach it at the address in `endpoint`.',
   remedy:
-    'Check who answers at that address: a load balancer must know the control planes, and no other machine may have the VIP.',
+    'Check which machine answers at that address: a load balancer must forward to the control planes, and no other machine may have the VIP.',
   follows: ['machine', 'link', 'etcd', 'control-plane', 'api', 'endpoint'],
   normalDuring: ['boot', 'run'],
   restates: ['endpoint'],

@@ -6,7 +6,7 @@ export const endpointWithoutPort: Rule = {
   part: 'endpoint',
   reads: ['node-state'],
   restates: ['endpoint'],
-  title: 'The endpoint leads to port 443, and the API server listens on 6443',
+  title: 'The endpoint uses port 443, but the API server listens on 6443',
   why: 'A URL without a port means 443, and no load balancer forwards that port to 6443.',
   remedy: 'Add `:6443` to `endpoint` in the file, and run `ichor apply`.',
   texts: { other: ['dial tcp …:443: connect: connection refused'] },

@@ -6,7 +6,7 @@ export const foreignBridge: Rule = {
   part: 'link',
   severity: 'warning',
   reads: ['node-state'],
-  title: 'The node has a network bridge of Docker',
+  title: 'The node has a Docker network bridge',
   why: "A privileged pod on the host's network has started Docker. The kubelet or etcd may choose the bridge's address, and the kubelet can hang when it stops.",
   remedy: 'Remove `hostNetwork` from that pod first, then run `ichor reboot NODE`.',
   find: onNodes(({ addresses = [] }) => ({

@@ -34,7 +34,7 @@ export const mtuTooLarge: Rule = {
       involves: stalled,
       evidence: [...new Set(stalled)].map(
         (name) =>
-          `data for ${name} is sent again and again without an answer${mtu === undefined ? '' : `; ${own} has MTU ${mtu}`}`,
+          `data for ${name} is retransmitted but never acknowledged${mtu === undefined ? '' : `; ${own} has MTU ${mtu}`}`,
       ),
     };
   }),

@@ -5,7 +5,7 @@ export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
   part: 'endpoint',
   reads: ['logs'],
-  title: "The API's certificate lacks the name by which it is called",
+  title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",
   remedy: 'Add the name to `certSANs` in the cluster file, and run `ichor apply`. No reboot is needed.',
   texts: { talos: ['certificate is valid for …, not'] },

@@ -5,7 +5,7 @@ export const routeDiscards: Rule = {
   id: 'route-discards',
   part: 'link',
   reads: ['connections', 'node-state'],
-  title: 'A route discards traffic of the cluster',
+  title: 'A route discards cluster traffic',
   why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',
   remedy: "Remove the route from the node's config, or from the pod that sets it.",
   find: onNodes(({ name, blackholes = [] }, evidence) => {

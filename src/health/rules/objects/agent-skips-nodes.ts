@@ -23,9 +23,9 @@ export const agentSkipsNodes: Rule = {
       const lacking = placements.filter(({ daemonSets }) => !daemonSets.some((name) => pattern.test(name)));
       return {
         mayPass: true,
-        message: `The DaemonSet ${namesOf(sets).join(', ')} leaves nodes out`,
+        message: `The DaemonSet ${namesOf(sets).join(', ')} skips some nodes`,
         evidence: [
-          `it wants pods on ${wanted} of ${ready} ready nodes`,
+          `it schedules pods on ${wanted} of ${ready} ready nodes`,
           ...lacking.map(({ node }) => `${node} has none`),
         ],
       };

@@ -8,7 +8,7 @@ export const controllerIdle: Rule = {
   follows: ['machine', 'peers', 'etcd', 'control-plane', 'api', 'permissions', 'controllers'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
-  title: 'The scheduler or the controller manager does no work',
+  title: 'The scheduler or the controller manager is inactive',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
   remedy:
     "Read the component's log on each control plane with `ichor logs`. If the holder is not a control plane, delete the Lease in kube-system.",
@@ -28,7 +28,7 @@ export const controllerIdle: Rule = {
       return lines.length > 0 && isControlPlaneSettled(evidence)
         ? {
             subject,
-            message: `${subject} does no work`,
+            message: `${subject} is inactive`,
             involves: namesOf(controlPlaneEvidence(evidence)),
             evidence: lines,
           }

@@ -6,7 +6,7 @@ export const corefileInvalid: Rule = {
   id: 'corefile-invalid',
   part: 'services',
   reads: ['objects'],
-  title: 'CoreDNS refuses its changed Corefile',
+  title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
   remedy: 'Correct the Corefile with `kubectl -n kube-system edit configmap coredns`.',
   texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },

@@ -13,7 +13,7 @@ export const deletionStuck: Rule = {
   follows: ['machine', 'runtime', 'kubelet', 'controllers', 'admission', 'aggregation'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
-  title: 'A deleted object does not go away',
+  title: 'A deleted object is stuck in Terminating',
   why: 'The object stays Terminating until its content is deleted, and until a controller has removed each of its finalizers.',
   remedy:
     'Bring back the controller that owns the finalizer. Remove a finalizer by hand only if that software is gone for good.',

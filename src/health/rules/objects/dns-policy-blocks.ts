@@ -5,8 +5,8 @@ export const dnsPolicyBlocks: Rule = {
   id: 'dns-policy-blocks',
   part: 'services',
   reads: ['objects'],
-  title: 'A NetworkPolicy cuts CoreDNS off',
-  why: 'The policy isolates CoreDNS, and no other NetworkPolicy admits queries or lets CoreDNS out. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
+  title: 'A NetworkPolicy blocks CoreDNS traffic',
+  why: 'The policy isolates CoreDNS, and no other NetworkPolicy allows its incoming queries or its egress. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
   remedy: 'Allow port 53 to CoreDNS, and its egress. `ichor doctor --probe` shows whether lookups fail.',
   severity: 'warning',
   find: onCluster(({ kubernetes }) => ({

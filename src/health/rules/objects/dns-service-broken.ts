@@ -8,7 +8,7 @@ export const dnsServiceBroken: Rule = {
   follows: ['machine', 'images', 'kubelet', 'manifests', 'permissions', 'controllers', 'cni', 'workloads'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
-  title: 'The Service kube-dns does not lead to CoreDNS',
+  title: 'The Service kube-dns does not route to CoreDNS',
   why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
   remedy:
     "Run `kubectl -n kube-system edit service kube-dns`. Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",

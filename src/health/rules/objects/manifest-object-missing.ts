@@ -10,8 +10,8 @@ export const manifestObjectMissing: Rule = {
   reads: ['observation', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "An object of Talos' own manifests is missing",
-  why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate what somebody deletes.',
-  remedy: 'Run `ichor apply`, which restores it. If it was deleted on purpose, switch it off in the file.',
+  why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate deleted objects.',
+  remedy: 'Run `ichor apply`, which restores it. If it was deleted on purpose, disable it in the cluster file.',
   fails: 'status',
   find: onCluster((evidence) => {
     const missing = (evidence.missingObjects ?? []).filter(({ manifest }) => !isReplaced(manifest, evidence));

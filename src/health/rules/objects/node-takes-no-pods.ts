@@ -8,7 +8,7 @@ export const nodeTakesNoPods: Rule = {
   follows: ['machine', 'disk', 'controllers', 'cni'],
   reads: ['objects', 'system-workloads'],
   normalDuring: ['boot', 'run'],
-  title: 'The Node is Ready, and can take no new pods',
+  title: 'The Node is Ready, but cannot accept new pods',
   why: 'The node is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
   remedy:
     "`kubectl describe node NODE` shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",

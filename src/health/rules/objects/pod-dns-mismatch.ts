@@ -26,7 +26,7 @@ export const podDnsMismatch: Rule = {
       evidence: [
         address === undefined || isServed ? [] : `pods ask ${podDns.servers.join(', ')}, and kube-dns has ${address}`,
         podDns.domain !== '' && dnsZones?.includes(podDns.domain) === false
-          ? `the Corefile has no plugin kubernetes for ${podDns.domain}`
+          ? `the Corefile has no kubernetes plugin for ${podDns.domain}`
           : [],
       ].flat(),
     };

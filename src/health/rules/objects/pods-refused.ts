@@ -7,9 +7,9 @@ export const podsRefused: Rule = {
   follows: ['manifests', 'permissions'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
-  title: "The API server refuses a workload's pods",
+  title: "The API server rejects a workload's pods",
   why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Existing pods keep running, but cannot be replaced.',
-  remedy: 'Change or delete what the message names, or make the workload comply.',
+  remedy: 'Change or delete the object that the message names, or make the workload comply.',
   texts: { apiserver: ['exceeded quota', 'error looking up service account', 'denied the request'] },
   find: ({ kubernetes }) =>
     (kubernetes?.refusals ?? []).flatMap(({ object, message, by }) => {

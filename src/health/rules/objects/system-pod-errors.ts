@@ -28,7 +28,7 @@ export const systemPodErrors: Rule = {
   ],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
-  title: 'A system pod runs, and keeps failing at its work',
+  title: 'A system pod is running, but keeps logging errors',
   why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel.",
   remedy: "The log line names what fails. Check recent changes to the pod's ConfigMap and arguments.",
   find: (evidence) =>

@@ -8,7 +8,7 @@ export const diskFull: Rule = {
   part: 'disk',
   reads: ['observation'],
   title: "The node's disk is full",
-  why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods from 90% on.",
+  why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods once it is 90% full.",
   remedy: "`ichor status --evidence` shows what fills it. Move pods' data to a volume of its own.",
   texts: { kubelet: ['DiskPressure', 'no space left on device'] },
   find: onNodes(({ mounts = [], facts }) => {

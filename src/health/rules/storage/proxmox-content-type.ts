@@ -3,8 +3,8 @@ import type { Rule } from '../../rule.ts';
 export const proxmoxContentType: Rule = {
   id: 'proxmox-content-type',
   part: 'machine',
-  title: 'The Proxmox storage does not take this kind of file',
+  title: 'The Proxmox storage does not allow this content type',
   why: 'Each storage has a list of content types, and this one lacks iso, import or images.',
-  remedy: 'Allow the type under Datacenter, Storage, or name another storage in the file.',
+  remedy: 'Allow the type under Datacenter, Storage, or choose another storage in the cluster file.',
   texts: { other: ['storage … content-type', 'storage … content type'] },
 };

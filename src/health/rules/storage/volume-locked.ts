@@ -9,7 +9,7 @@ export const volumeLocked: Rule = {
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'An encrypted volume is locked',
-  why: 'Talos got no key that opens it: the KMS does not answer, the key has changed, or unlocking timed out.',
+  why: 'Talos has no key that unlocks it: the KMS does not answer, the key has changed, or unlocking timed out.',
   remedy: LOCKED_VOLUME.remedy,
   texts: { talos: [LOCKED_VOLUME.text] },
   // Exclude TPM errors, which the `tpm-refuses` rule reports.

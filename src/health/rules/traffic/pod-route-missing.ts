@@ -9,7 +9,7 @@ export const podRouteMissing: Rule = {
   reads: ['connections', 'node-state', 'objects', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "The node has no working route to another node's pods",
-  why: "flannel sets one route for each node's pod range. Without it, pods on the two nodes do not reach each other.",
+  why: "flannel sets one route for each node's pod range. Without it, pods on the two nodes cannot reach each other.",
   remedy:
     "Delete the node's kube-flannel pod, which sets the routes when it starts. Remove any other route for that range.",
   find: (evidence, matches) => {

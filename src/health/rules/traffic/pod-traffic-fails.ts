@@ -6,7 +6,7 @@ export const podTrafficFails: Rule = {
   part: 'pod-traffic',
   follows: ['link', 'peers', 'cni'],
   reads: ['probe'],
-  title: 'Pods do not reach each other',
+  title: 'Pods cannot reach each other',
   why: "Something drops the CNI's traffic: a firewall on the node or between the nodes, a cluster-wide network policy, or a broken tunnel.",
   remedy:
     "Allow the CNI's traffic between the nodes (UDP 4789 for Talos' flannel, UDP 8472 for Cilium), and restart the CNI's agent on NODE.",

@@ -12,6 +12,6 @@ export const podTransfersStall: Rule = {
   find: (evidence) =>
     blameNodes(
       failedPaths(evidence, 'large'),
-      ({ from, to }) => `a pod on ${from} gets a small answer from a pod on ${to}, and no large one`,
+      ({ from, to }) => `a pod on ${from} gets a small response from a pod on ${to}, but not a large one`,
     ),
 };

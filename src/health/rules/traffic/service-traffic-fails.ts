@@ -6,7 +6,7 @@ export const serviceTrafficFails: Rule = {
   part: 'services',
   follows: ['link', 'peers', 'api', 'manifests', 'permissions', 'controllers', 'endpoint', 'cni', 'pod-traffic'],
   reads: ['probe'],
-  title: 'Pods do not reach Services',
+  title: 'Pods cannot reach Services',
   why: 'kube-proxy, or the CNI that replaces it, has not programmed the node, or a firewall drops the traffic.',
   remedy: "Read the log of kube-proxy or of the CNI's agent on NODE, and restart that pod.",
   find: failedTests({

@@ -7,7 +7,7 @@ export const upstreamDnsFails: Rule = {
   follows: ['gateway', 'dns', 'cni', 'pod-traffic', 'services'],
   reads: ['probe'],
   title: 'Pods cannot resolve names outside the cluster',
-  why: 'CoreDNS answers for Services, and gets no answer from the resolver that it forwards other names to.',
+  why: 'CoreDNS answers for Services, but gets no answer from the resolver that it forwards other names to.',
   remedy: 'Check `forward` in the Corefile, and whether pods reach that resolver.',
-  find: failedTests({ upstream: 'the lookup of an outside name fails or times out' }),
+  find: failedTests({ upstream: 'the lookup of an external name fails or times out' }),
 };

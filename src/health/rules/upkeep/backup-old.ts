@@ -7,7 +7,7 @@ export const backupOld: Rule = {
   part: 'upkeep',
   reads: ['upkeep'],
   title: 'The newest backup is older than `backup.maxAge`',
-  why: 'A restore loses all that was written since the backup.',
+  why: 'A restore loses everything written since the backup.',
   remedy: 'Run `ichor backup`.',
   severity: 'warning',
   find: onCluster(({ backups, at }) => {

@@ -5,12 +5,12 @@ export const runActive: Rule = {
   id: 'run-active',
   part: 'upkeep',
   reads: ['observation'],
-  title: 'A run of Ichor is changing the cluster',
+  title: 'An Ichor run is changing the cluster',
   why: 'It restarts components and nodes, so some checks fail for a while.',
-  remedy: 'Wait until it has ended.',
+  remedy: 'Wait for the run to finish.',
   severity: 'warning',
   find: onCluster(
     ({ run }) =>
-      run && { evidence: [run.holder], summary: () => `Another run changes this cluster now: ${run.holder}` },
+      run && { evidence: [run.holder], summary: () => `Another run is changing this cluster: ${run.holder}` },
   ),
 };

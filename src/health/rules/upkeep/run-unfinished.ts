@@ -5,7 +5,7 @@ export const runUnfinished: Rule = {
   id: 'run-unfinished',
   part: 'upkeep',
   reads: ['observation'],
-  title: 'A run of Ichor has not finished',
+  title: 'An Ichor run has not finished',
   why: 'The run was stopped or failed before it could revert its temporary changes.',
   remedy: 'Run `ichor apply`.',
   severity: 'warning',
