@@ -71,7 +71,7 @@ function classifyNodeError(code: string): Omit<Verdict, 'why'> {
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
       return {
         code: 'identity-mismatch',
-        hint: "Another cluster answers at this address, or the address is missing in the API server's certificate (`certSANs`).",
+        hint: "Another cluster answers at this address, or the address is missing from the API server's certificate (`certSANs`).",
       };
     case 'CERT_HAS_EXPIRED':
     case 'CERT_NOT_YET_VALID':
@@ -86,7 +86,7 @@ function classifyStatus(status: number): { readonly code: IchorErrorCode; readon
   if (status === 401 || status === 403)
     return {
       code: 'permission-denied',
-      hint: 'The client certificate is not accepted as an administrator: was the cluster made with another secrets bundle?',
+      hint: 'The client certificate is not accepted as an administrator: was the cluster created with a different secrets bundle?',
     };
   if (status === 404) return { code: 'not-found' };
   // The object was created or changed since it was read.

@@ -32,19 +32,19 @@ test.each([
     'a backend is none',
     [ONE, TWO, THREE, '10.0.4.111'],
     [],
-    ['it also leads to a server named 10.0.4.111, which is not a control plane in the file'],
+    ['it also forwards to a server named 10.0.4.111, which is not a control plane in the file'],
   ],
   [
     'a backend is down',
     [ONE, TWO, THREE],
     [THREE],
-    ['8 of 24 connections through it end without an API server: a backend is down, or is not an API server'],
+    ['8 of 24 connections through it reach no API server: a backend is down, or is not an API server'],
   ],
   [
     'every connection reaches the same',
     [TWO],
     [],
-    [expect.stringMatching(/^all 24 connections through it reach cp-2, and none cp-1 or cp-3/)],
+    [expect.stringMatching(/^all 24 connections through it reach cp-2, and none reach cp-1 or cp-3/)],
   ],
   ['it ends TLS itself', ['elsewhere'], [], ['nothing to say']],
 ])('behind the load balancer: %s', async (_, backends, down, expected) => {

@@ -67,7 +67,7 @@ function describeUnknownBackend(
     (name) => name !== endpoint && !/^(?:localhost|kubernetes(?:\..*)?|127\.0\.0\.1|10\.96\.0\.1|::1)$/.test(name),
   );
   const text = own.slice(-SHOWN_NAMES).join(' and ');
-  return `a server ${text === '' ? 'without a name' : `named ${text}`}${isOurs ? '' : ' (with a certificate of another authority)'}`;
+  return `a server ${text === '' ? 'without a name' : `named ${text}`}${isOurs ? '' : ' (with a certificate from another CA)'}`;
 }
 
 /** One sentence for each thing that is wrong. */
@@ -84,14 +84,14 @@ export function balancerProblems({
       ? []
       : [
           isOne
-            ? `all ${connections} connections through it reach ${reached[0]}, and none ${left.join(' or ')}: either it does not know them, or it chooses by the client's address`
+            ? `all ${connections} connections through it reach ${reached[0]}, and none reach ${left.join(' or ')}: either its backend list is incomplete, or it balances by client address`
             : `it never reaches ${left.join(' and ')}, which ${plural(left.length, 'does', 'do')} answer`,
         ]),
-    ...strangers.map((names) => `it also leads to ${names}, which is not a control plane in the file`),
+    ...strangers.map((names) => `it also forwards to ${names}, which is not a control plane in the file`),
     ...(unanswered === 0
       ? []
       : [
-          `${unanswered} of ${connections} connections through it end without an API server: a backend is down, or is not an API server`,
+          `${unanswered} of ${connections} connections through it reach no API server: a backend is down, or is not an API server`,
         ]),
   ];
 }

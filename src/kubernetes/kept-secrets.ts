@@ -17,7 +17,7 @@ export async function readKeptSecrets(
   for (const pattern of patterns) {
     const own = (secrets ?? []).filter((secret) => matches(pattern, namespacedName(secret)));
     if (own.length === 0)
-      throw new IchorError('not-found', `the cluster has no Secret ${pattern}, and nothing was saved`, {
+      throw new IchorError('not-found', `the cluster has no Secret ${pattern}, so nothing was saved`, {
         hint: 'Write each entry of `keep.secrets` as NAMESPACE/NAME. `kubectl get secrets -A` lists all Secrets.',
       });
     for (const secret of own) found.set(namespacedName(secret), secret);

@@ -27,7 +27,7 @@ test.each([
   ['DaemonSet', {}, { ...READY, observedGeneration: 1 }, 'progressing', 'has not seen the latest change'],
   ['Deployment', { replicas: 2 }, REPLICAS, 'current', ''],
   ['Deployment', { replicas: 3 }, REPLICAS, 'progressing', '2 of 3 replicas are ready'],
-  ['Deployment', { replicas: 1 }, REPLICAS, 'progressing', '1 old replicas are ending'],
+  ['Deployment', { replicas: 1 }, REPLICAS, 'progressing', '1 old replicas are terminating'],
   [
     'Deployment',
     { replicas: 2 },

@@ -49,7 +49,7 @@ const BY_KIND: Readonly<Record<string, (object: LiveObject, status: Json) => Obj
   Job: (_, status) => {
     const failed = conditionOf(status, 'Failed');
     if (failed?.status === 'True') return { kind: 'failed', why: failed.text };
-    return conditionOf(status, 'Complete')?.status === 'True' ? CURRENT : progressing('it has not ended yet');
+    return conditionOf(status, 'Complete')?.status === 'True' ? CURRENT : progressing('it has not finished yet');
   },
   APIService: (_, status) => byCondition(status, 'Available'),
   Application: application,
@@ -75,7 +75,7 @@ function application(_: LiveObject, status: Json): ObjectState {
   if (sync === 'Synced' && health === 'Healthy') return CURRENT;
   const trouble = objects(status['conditions']).find((condition) => (text(condition, 'type') ?? '').endsWith('Error'));
   const operation = map(status, 'operationState');
-  const why = text(trouble ?? {}, 'message') ?? text(operation, 'message') ?? 'no sync has ended yet';
+  const why = text(trouble ?? {}, 'message') ?? text(operation, 'message') ?? 'no sync has finished yet';
   if (['Error', 'Failed'].includes(text(operation, 'phase') ?? '')) return { kind: 'failed', why };
   return progressing(`sync ${sync ?? 'Unknown'}, health ${health ?? 'Unknown'}: ${why}`);
 }
@@ -100,7 +100,7 @@ function statefulSet(object: LiveObject, status: Json): ObjectState {
 function replicas(status: Json, wanted: number, ready: number): ObjectState {
   const total = number(status, 'replicas') ?? 0;
   if (ready < wanted) return progressing(`${ready} of ${wanted} replicas are ready`);
-  return total > wanted ? progressing(`${total - wanted} old replicas are ending`) : CURRENT;
+  return total > wanted ? progressing(`${total - wanted} old replicas are terminating`) : CURRENT;
 }
 
 /** Most operators' objects have a Ready condition; one without any condition has nothing to wait for. */

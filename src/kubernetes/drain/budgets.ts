@@ -28,7 +28,7 @@ export function budgetOf(object: LiveObject): Budget {
   const condition = objects(status['conditions']).find(({ type }) => type === 'DisruptionAllowed');
   const isStale = (number(status, 'observedGeneration') ?? 0) < (number(object.metadata, 'generation') ?? 0);
   const unknown = isStale
-    ? 'its controller has not looked at it yet'
+    ? 'its controller has not processed it yet'
     : condition?.['reason'] === 'SyncFailed'
       ? (text(condition, 'message') ?? 'its controller cannot count its pods')
       : undefined;

@@ -126,7 +126,7 @@ describe('a drain', () => {
 
     await expect(two.drain()).rejects.toThrow('n/both: more than one PodDisruptionBudget');
     await expect(held.drain()).rejects.toMatchObject({
-      message: expect.stringContaining('n/held does not end: finalizer example.org/wait'),
+      message: expect.stringContaining('n/held is stuck terminating: finalizer example.org/wait'),
       hint: expect.stringContaining('by its controller'),
     });
   });

@@ -125,8 +125,9 @@ function throwIfStuck(
 function obstacleOf(pod: PlacedPod, attempts: ReadonlyMap<string, Attempt>): string {
   const name = podName(pod);
   if (pod.endsBy === undefined) return `${name}: ${attempts.get(pod.uid)?.why ?? 'it was not evicted yet'}`;
-  const holds = pod.finalizers.length === 0 ? 'the kubelet does not stop it' : `finalizer ${pod.finalizers.join(', ')}`;
-  return `${name} does not end: ${holds}`;
+  const holds =
+    pod.finalizers.length === 0 ? 'the kubelet has not stopped it' : `finalizer ${pod.finalizers.join(', ')}`;
+  return `${name} is stuck terminating: ${holds}`;
 }
 
 function obstaclesOf(listing: PodListing, attempts: ReadonlyMap<string, Attempt>): readonly string[] {
@@ -141,7 +142,8 @@ function graceOf(listing: PodListing): number {
 const MAX_LISTED = 5;
 
 const HELD_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
-const ENDING_HINT = 'A finalizer is removed by its controller; `kubectl describe pod` says more. Then run this again.';
+const ENDING_HINT =
+  'A finalizer is removed by its controller; `kubectl describe pod` shows details. Then run this again.';
 
 /** Prefers the operator's hint, since its budget should not be edited by hand. */
 function blockedEvictionHint(listing: PodListing): string {

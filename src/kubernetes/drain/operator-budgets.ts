@@ -47,7 +47,7 @@ const OPERATORS: readonly BudgetOperator[] = [
   {
     name: 'CloudNativePG',
     owns: (labels) => POSTGRES_CLUSTER in labels && (labels['cnpg.io/instanceRole'] ?? labels['role']) === 'primary',
-    lifts: 'makes a standby on another node the primary',
+    lifts: 'promotes a standby on another node to primary',
     hint: 'Add an instance on another node. Or set `enablePDB: false` in the Cluster resource, and accept that the database is down while the node is down.',
     whyNever({ leaving, elsewhere }) {
       const hasStandby = ({ namespace, labels }: PlacedPod): boolean =>
@@ -57,14 +57,14 @@ const OPERATORS: readonly BudgetOperator[] = [
             pod.labels[POSTGRES_CLUSTER] === labels[POSTGRES_CLUSTER] &&
             (pod.labels['cnpg.io/instanceRole'] ?? pod.labels['role']) === 'replica',
         );
-      return leaving.every(hasStandby) ? undefined : 'no ready standby is on another node that takes pods';
+      return leaving.every(hasStandby) ? undefined : 'no ready standby is on another schedulable node';
     },
   },
   // rook/rook design/ceph/ceph-managed-disruptionbudgets.md
   {
     name: 'Rook',
     owns: (labels) => labels['app'] === 'rook-ceph-osd',
-    lifts: 'lets all OSDs of one failure domain go while the placement groups are clean',
+    lifts: 'allows evicting all OSDs of one failure domain while the placement groups are clean',
     hint: '`ceph status` shows what Ceph is waiting for.',
   },
 ];

@@ -80,7 +80,7 @@ describe('what a budget does to the drain of a node', () => {
         pods: [here, there],
         budgets: [budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 })],
       },
-      ['the budget n/pdb never lets n/1 go: it needs all 2 pods'],
+      ['the budget n/pdb never allows evicting n/1: it needs all 2 pods'],
     ],
     [
       '1 of 1, maxUnavailable 1',
@@ -102,7 +102,7 @@ describe('what a budget does to the drain of a node', () => {
         budgets: [budget({ ...full, expectedPods: 4, desiredHealthy: 3 })],
         nodes: [node('a'), node('b', 1), node('c', 1)],
       },
-      ['the budget n/pdb lets 1 of n/1, n/4 go, and no other node can take a replacement'],
+      ['the budget n/pdb allows evicting only 1 of n/1, n/4, and no other node can run a replacement'],
     ],
     [
       'another pod is ill',
@@ -110,7 +110,7 @@ describe('what a budget does to the drain of a node', () => {
         pods: [here, there, pod('3', { node: 'c', ready: false })],
         budgets: [budget({ ...full, currentHealthy: 2, disruptionsAllowed: 0 })],
       },
-      ['the budget n/pdb lets no pod go now: 2 of 3 are healthy, and it needs 2; not ready: n/3'],
+      ['the budget n/pdb allows no eviction now: 2 of 3 are healthy, and it needs 2; not ready: n/3'],
     ],
     [
       'the ill pod is the one here, and the others are enough',
@@ -147,7 +147,7 @@ describe('what a budget does to the drain of a node', () => {
     [
       'not looked at yet',
       { pods: [here], budgets: [budget({ observedGeneration: 0 })] },
-      ['the budget n/pdb lets no pod go: its controller has not looked at it yet'],
+      ['the budget n/pdb allows no eviction: its controller has not processed it yet'],
     ],
   ])('%s', (_, parts, expected) => {
     expect(blocks(parts)).toEqual(expected);
@@ -181,7 +181,7 @@ test('names what has no replica, no room, a finalizer or data on the node', () =
 
   expect(messages).toEqual([
     'n/held cannot be deleted until somebody removes its finalizer example.org/wait',
-    'n/db-0 has a volume on this node, and waits until it is back',
+    'n/db-0 has a volume on this node, and waits until the node is back',
     'no other node can take n/big (requests, taints, node selector), so there is an outage until this node is back',
     'n/one, n/db, n/big, n/two have no other ready replica, so there is an outage until a new pod has started',
     'n/bare stops with the node: without a controller nothing starts a copy elsewhere',
@@ -250,7 +250,7 @@ describe('budgets of operators', () => {
     expect(previewDrain('a', loadOf(LONGHORN, {}), { without: new Set(['n/pdb']) })).toContainEqual(
       expect.objectContaining({
         blocks: true,
-        message: '--confirm suspends the budget n/pdb, with which Longhorn protects data',
+        message: '--confirm suspends the budget n/pdb, which Longhorn uses to protect data',
       }),
     );
   });

@@ -100,16 +100,16 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Dra
   const say = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
   const suspend = `\`--confirm suspend:budget/${name}\` suspends the budget while the node is down`;
   if (budget.unknown !== undefined)
-    return say(`the budget ${name} lets no pod go: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
+    return say(`the budget ${name} allows no eviction: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
   if (budget.allowed === 0 && budget.desired >= budget.expected)
     return say(
-      `the budget ${name} never lets ${namesOf(asked)} go: it needs all ${budget.expected} pods`,
+      `the budget ${name} never allows evicting ${namesOf(asked)}: it needs all ${budget.expected} pods`,
       `Add a replica or change the budget. ${suspend}.`,
     );
   if (budget.allowed === 0) {
     const ill = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
     return say(
-      `the budget ${name} lets no pod go now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${ill.length === 0 ? '' : `; not ready: ${namesOf(ill)}`}`,
+      `the budget ${name} allows no eviction now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${ill.length === 0 ? '' : `; not ready: ${namesOf(ill)}`}`,
       `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
     );
   }
@@ -117,7 +117,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: Dra
   return asked.length <= budget.allowed || stranded.length === 0
     ? undefined
     : say(
-        `the budget ${name} lets ${budget.allowed} of ${namesOf(asked)} go, and no other node can take a replacement`,
+        `the budget ${name} allows evicting only ${budget.allowed} of ${namesOf(asked)}, and no other node can run a replacement`,
         `Make room on another node. ${suspend}.`,
       );
 }
@@ -154,8 +154,8 @@ function suspendedOperatorBudgetRemarks(
     return {
       kind: 'budget',
       blocks: true,
-      message: `--confirm suspends the budget ${name}, with which ${operator.name} protects data`,
-      hint: `Leave that consent out: ${operator.name} ${operator.lifts}.`,
+      message: `--confirm suspends the budget ${name}, which ${operator.name} uses to protect data`,
+      hint: `Omit that consent: ${operator.name} ${operator.lifts}.`,
     };
   });
 }
@@ -168,7 +168,7 @@ function barrierRemarks(name: string, homeless: readonly PlacedPod[], { nodes }:
   const barrier = barred[0] && barrierFor(barred[0], barriers);
   return barrier === undefined
     ? []
-    : [remark('no-room', `${barrierText(barrier)} stays, and keeps ${namesOf(barred)} Pending after it is back`)];
+    : [remark('no-room', `${barrierText(barrier)} stays, and keeps ${namesOf(barred)} Pending after the node is back`)];
 }
 
 function finalizerRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
@@ -234,7 +234,7 @@ function placementRemarks(
     pod.claims.some((claim) => localClaims.has(`${pod.namespace}/${claim}`));
   const pinned = leaving.filter(isPinned);
   const others = homeless.filter((pod) => !isPinned(pod));
-  const waits = `${plural(pinned.length, 'waits', 'wait')} until it is back`;
+  const waits = `${plural(pinned.length, 'waits', 'wait')} until the node is back`;
   return [
     ...(pinned.length === 0
       ? []

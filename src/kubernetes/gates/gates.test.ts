@@ -42,7 +42,7 @@ describe('storage that cannot do without a node', () => {
     [
       'a forgotten noout',
       why('cephclusters', ceph('HEALTH_WARN', 'OSDMAP_FLAGS')),
-      'the Ceph cluster x says HEALTH_WARN OSDMAP_FLAGS',
+      'the Ceph cluster x reports HEALTH_WARN OSDMAP_FLAGS',
     ],
     ['Ceph does not say', why('cephclusters', live({})), 'Rook does not report the health of the Ceph cluster x'],
     [
@@ -53,7 +53,7 @@ describe('storage that cannot do without a node', () => {
     [
       'a database in a switchover',
       why('clusters', live({ status: { readyInstances: 1, currentPrimary: 'x-1', targetPrimary: 'x-2' } })),
-      'the PostgreSQL cluster n/x changes its primary',
+      'the PostgreSQL cluster n/x is switching its primary',
     ],
   ])('%s', async (_, found, expected) => {
     expect(await found).toBe(expected);

@@ -53,7 +53,7 @@ function judgeCeph(cluster: LiveObject): string | undefined {
   if (health === undefined) return `Rook does not report the health of the Ceph cluster ${cluster.metadata.name}`;
   const found = Object.keys(map(ceph, 'details')).filter((code) => CEPH_CODES.test(code) && !CEPH_HARMLESS.test(code));
   if (health === 'HEALTH_OK' || (health === 'HEALTH_WARN' && found.length === 0)) return undefined;
-  return `the Ceph cluster ${cluster.metadata.name} says ${[health, ...found].join(' ')}`;
+  return `the Ceph cluster ${cluster.metadata.name} reports ${[health, ...found].join(' ')}`;
 }
 
 function judgePostgres(cluster: LiveObject): string | undefined {
@@ -64,7 +64,7 @@ function judgePostgres(cluster: LiveObject): string | undefined {
   if (isHibernated) return undefined;
   const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
   const [current, target] = [text(status, 'currentPrimary'), text(status, 'targetPrimary')];
-  if (ready >= wanted) return current === target ? undefined : `${name} changes its primary`;
+  if (ready >= wanted) return current === target ? undefined : `${name} is switching its primary`;
   const why = records(status['conditions']).find(({ type, status: state }) => type === 'Ready' && state === 'False');
   const message = why === undefined ? undefined : text(why, 'message');
   return `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`;
