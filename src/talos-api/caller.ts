@@ -53,7 +53,7 @@ interface OpenStream {
 }
 
 /** A constant abort reason. Without one, every abort would allocate an exception with a stack trace. */
-const ENDED = 'the stream was left';
+const ENDED = 'the caller stopped reading the stream';
 
 export class Caller {
   readonly #options: CallerOptions;
@@ -224,7 +224,7 @@ export class Caller {
       cancel();
       if (stopped) return;
       if (limitMs !== undefined) {
-        cancel = clock.setTimer(limitMs, () => giveUp(`nothing came for ${Math.round(limitMs)} ms`));
+        cancel = clock.setTimer(limitMs, () => giveUp(`no data arrived for ${Math.round(limitMs)} ms`));
         return;
       }
       cancel = clock.setTimer(DEADLINES_MS.heartbeatEvery, () => {
@@ -232,7 +232,7 @@ export class Caller {
           if (alive || stopped) arm();
           else
             controller.abort(
-              new TalosApiError('unreachable', `${node} stopped answering while ${request.call} was followed`),
+              new TalosApiError('unreachable', `${node} stopped answering while streaming ${request.call}`),
             );
         });
       });

@@ -92,7 +92,7 @@ export class NodeConnection {
   drop(): void {
     this.#routing?.abort();
     this.#session = undefined;
-    const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was given up`);
+    const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was dropped`);
     // Destroy the session if there is one. Node forbids destroying only its socket, which native code may still write to.
     for (const [socket, session] of this.#sockets) (session ?? socket).destroy(reason);
   }
@@ -221,7 +221,7 @@ async function verifyPeer(
   try {
     await once(socket, 'secureConnect', { signal: failure.signal });
     const certificate = socket.getPeerX509Certificate();
-    if (certificate === undefined) throw new TalosApiError('unreachable', `${peer.node} showed no certificate`);
+    if (certificate === undefined) throw new TalosApiError('unreachable', `${peer.node} presented no certificate`);
     let known: string | undefined;
     const fingerprint = (): string => (known ??= fingerprintOfDer(new Uint8Array(certificate.raw)));
     seen(fingerprint);
@@ -258,14 +258,17 @@ function checkIdentity({ socket, peer, mode, fingerprint, subject }: Handshake):
     if (identity.fingerprint === undefined || identity.fingerprint === fingerprint()) return 'maintenance';
     throw new TalosApiError(
       'fingerprint-mismatch',
-      `${node} shows the key ${fingerprint()}, but the expected key is ${identity.fingerprint}`,
+      `${node} presents the key ${fingerprint()}, but the expected key is ${identity.fingerprint}`,
     );
   }
   if (socket.authorized) return 'secure';
   // Despite its type, this is an error code, or the message if there is no code.
   const code = String(socket.authorizationError);
   if (isMaintenance) {
-    throw new TalosApiError('in-maintenance', `${node} is in maintenance mode: it has no config of this cluster`);
+    throw new TalosApiError('in-maintenance', `${node} is in maintenance mode: it has no config for this cluster`);
   }
-  throw new TalosApiError(codeOfNodeError(code) ?? 'wrong-ca', `${node} shows a certificate that was refused: ${code}`);
+  throw new TalosApiError(
+    codeOfNodeError(code) ?? 'wrong-ca',
+    `${node} presents a certificate that was rejected: ${code}`,
+  );
 }

@@ -28,12 +28,12 @@ export const TALOS_ERROR_CODES = {
   },
   'certificate-refused': {
     ichor: 'permission-denied',
-    hint: "The client certificate was not issued by this cluster's Talos CA, or allows more than client authentication. Make a new talosconfig from the secrets bundle.",
+    hint: "The client certificate was not issued by this cluster's Talos CA, or allows more than client authentication. Generate a new talosconfig from the secrets bundle.",
   },
   /** Either side's certificate is outside its validity period. For a fresh certificate, this means clock skew. */
   'certificate-expired': {
     ichor: 'failed',
-    hint: "Compare this computer's clock with the node's: a node that reaches no time server uses its hardware clock. The certificate of a talosconfig also expires; make a new one from the secrets bundle.",
+    hint: "Compare this computer's clock with the node's: a node that reaches no time server uses its hardware clock. The certificate of a talosconfig also expires; generate a new one from the secrets bundle.",
   },
   'wrong-ca': {
     ichor: 'identity-mismatch',

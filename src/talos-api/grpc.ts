@@ -110,7 +110,7 @@ async function* messagesOf<O extends DescMessage>(
 
 async function only<I extends DescMessage>(schema: I, input: AsyncIterable<MessageInitShape<I>>): Promise<Uint8Array> {
   for await (const message of input) return encode(schema, message);
-  throw new StatusError('nothing was given to send', Code.Internal);
+  throw new StatusError('the request has no message to send', Code.Internal);
 }
 
 /** Requests whose encoding is cached. They contain only names, and are the same for all nodes. */
@@ -287,5 +287,5 @@ function decodeStatusMessage(message: string | readonly string[] | undefined): s
 function frameError(length: number, limit: number): StatusError {
   return length > limit
     ? new StatusError(`a message of ${length} bytes is larger than ${limit}`, Code.ResourceExhausted)
-    : new StatusError('the answer is compressed, which was not asked for', Code.Internal);
+    : new StatusError('the response is compressed, but compression was not requested', Code.Internal);
 }

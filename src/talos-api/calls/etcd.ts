@@ -44,7 +44,7 @@ function memberCalls(
         run: (wire) => machine.etcdStatus({}, wire),
       });
       const status = reply.memberStatus;
-      if (status === undefined) throw new TalosApiError('failed', 'EtcdStatus: the answer holds no status');
+      if (status === undefined) throw new TalosApiError('failed', 'EtcdStatus: the response has no status');
       return memberStatus(status);
     },
     async etcdForfeitLeadership(options) {

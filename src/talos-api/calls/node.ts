@@ -199,7 +199,7 @@ function systemInfoCalls(
         options,
         run: (wire) => machine.version({}, wire),
       });
-      if (version === undefined) throw new TalosApiError('failed', 'Version: the answer holds no version');
+      if (version === undefined) throw new TalosApiError('failed', 'Version: the response has no version');
       return {
         tag: version.tag,
         arch: version.arch,
@@ -238,7 +238,7 @@ function systemInfoCalls(
         run: (wire) => (server === undefined ? service.time({}, wire) : service.timeCheck({ server }, wire)),
       });
       if (answer.localtime === undefined || answer.remotetime === undefined)
-        throw new TalosApiError('failed', 'Time: the answer holds no times');
+        throw new TalosApiError('failed', 'Time: the response has no times');
       return {
         server: answer.server,
         localMs: timestampMs(answer.localtime),
