@@ -31,7 +31,7 @@ const LINKS = 'nodes.NAME.links[]';
 export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('name', ['clusterName'], 'The name that each control plane reports.'),
   entry('endpoint endpoint.url', ['endpoint'], 'The endpoint of each API server.'),
-  entry('talos', ['talos'], 'The version that runs.'),
+  entry('talos', ['talos'], 'The running version.'),
   entry(
     'kubernetes',
     ['kubernetesParts', 'kubernetesNode'],
@@ -74,7 +74,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('network.discovery', ['discovery'], 'Whether the client of the discovery service is switched on.'),
   entry('network.kubePrism.*', ['kubePrism'], "The port of Talos' load balancer."),
   entry('network.kubeSpan', ['kubeSpan'], 'Whether its controllers are switched on.'),
-  entry('network.cni', ['platform', 'missingObjects'], "The CNI's agent that runs, and the objects of flannel."),
+  entry('network.cni', ['platform', 'missingObjects'], 'The running CNI agent, and the objects of flannel.'),
   entry(
     'network.cni.urls',
     ['config', 'kubernetesNode'],
@@ -83,7 +83,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   ),
 
   entry('nodes.NAME.role', ['config', 'etcd'], 'The machine type, and membership in etcd.'),
-  entry(below('nodes.NAME', 'mac uuid serial'), ['identity'], 'What the machine reports of its hardware.'),
+  entry(below('nodes.NAME', 'mac uuid serial'), ['identity'], 'The hardware identity that the machine reports.'),
   entry('nodes.NAME.address.reserved nodes.NAME.address.unmanaged', ['addresses'], 'The addresses of the machine.'),
   entry('install install.disk.* install.device', ['systemDisk', 'disks'], 'The disk that Talos runs from.'),
   entry(
@@ -124,7 +124,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry(
     'features features.NAME.nodes',
     ['extensions', 'config', 'platform'],
-    "The feature's extensions, settings and objects. The end of a run also makes its health checks.",
+    "The feature's extensions, settings and objects. Its health checks also run at the end of a run.",
   ),
   entry(
     below('features', 'tailscale.* cloudflared.* netbird.* newt.* zerotier.* nebula.* bird2.* nut-client.* lldpd.*'),
@@ -141,7 +141,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
       'kata-firecracker.* longhorn.* nvidia.default watchdog.driver registry-mirrors.auth log-shipping.services',
     ),
     ['config'],
-    "The active config. The end of a run also makes the feature's health checks.",
+    "The active config. The feature's health checks also run at the end of a run.",
     'Whether a registry accepts the login, or a log server receives the lines.',
   ),
   entry(

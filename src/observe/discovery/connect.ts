@@ -122,7 +122,7 @@ function routeHint(reason: unknown): string | undefined {
   return routeHint(reason.cause);
 }
 
-export const CLOCKS_APART = "its clock and this computer's are apart";
+export const CLOCKS_APART = "its clock differs from this computer's";
 
 /** Maps errors that are normal during a reboot to fixed texts, so that a wait message does not change with every poll. */
 export function shortErrorText(reason: unknown): string {

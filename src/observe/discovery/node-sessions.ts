@@ -171,7 +171,7 @@ export class NodeSessions {
     const listed = unclaimed.map(({ address, identity: { macs } }) => `${address} (MAC ${macs.join(', ')})`);
     return closed({
       ...reached,
-      hint: `A machine waits in maintenance that matches no node of the file: ${listed.join('; ')}. Check the identity of this node.`,
+      hint: `A machine in maintenance mode matches no node in the cluster file: ${listed.join('; ')}. Check the identity of this node.`,
     });
   }
 

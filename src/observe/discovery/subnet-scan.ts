@@ -73,13 +73,13 @@ export function searchRanges(subnet: string | undefined, known: readonly string[
 export function hostsOf(subnet: string): readonly string[] {
   if (!ipaddr.IPv4.isValidCIDR(subnet))
     throw new IchorError('invalid-input', `${subnet} is not an IPv4 network that can be searched`, {
-      hint: 'Write it as 192.168.1.0/24, or name the addresses with `--at NODE=IP`.',
+      hint: 'Write it as 192.168.1.0/24, or specify the addresses with `--at NODE=IP`.',
     });
   if (!isScannable(subnet)) {
     throw new IchorError(
       'invalid-input',
       `${subnet} is too large to search (at most ${MAX_SCANNED_ADDRESSES} addresses, IPv4)`,
-      { hint: 'Name the addresses with `--at NODE=IP`.' },
+      { hint: 'Specify the addresses with `--at NODE=IP`.' },
     );
   }
   const [address, prefix] = ipaddr.IPv4.parseCIDR(subnet);

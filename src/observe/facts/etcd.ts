@@ -15,7 +15,7 @@ import { readPartitionLabels } from './disks.ts';
 const ETCD_DATA = '/var/lib/etcd/member';
 
 /** Used instead of asking Kubernetes: without an etcd leader, every API request would time out. */
-export const NO_QUORUM_FACT: Fact<never> = unread('etcd has lost its majority');
+export const NO_QUORUM_FACT: Fact<never> = unread('etcd has lost quorum');
 
 export async function readEtcd(
   session: TalosNodeSession,
@@ -88,7 +88,7 @@ async function askMember(
     return {
       kind: 'silent',
       service: service.state,
-      why: isTalosError(reason, 'deadline') ? 'its etcd runs but does not answer' : messageOf(reason),
+      why: isTalosError(reason, 'deadline') ? 'its etcd is running but does not answer' : messageOf(reason),
     };
   }
 }
@@ -104,7 +104,7 @@ async function lookForData(
     options.signal?.throwIfAborted();
     if (isTalosError(reason, 'invalid-argument'))
       return read(
-        { kind: 'silent', service: service.state, why: `there is etcd data, the service is ${stateText(service)}` },
+        { kind: 'silent', service: service.state, why: `there is etcd data, and the service is ${stateText(service)}` },
         ETCD_DATA,
       );
     if (!isTalosError(reason, 'not-found'))

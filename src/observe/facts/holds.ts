@@ -30,7 +30,7 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
       return 'it waits until every member of etcd is in the file, or removed';
   }
   const [alarm] = etcdAlarms(observation);
-  if (alarm !== undefined) return `it waits until the alarm ${alarm} of etcd is cleared`;
+  if (alarm !== undefined) return `it waits until the etcd alarm ${alarm} is cleared`;
   const { kubernetes } = observation;
   if (kubernetes.kind === 'unread') return `it waits for the Kubernetes API (${kubernetes.why})`;
   return whyCanaryHolds(cluster, observation);
@@ -38,14 +38,14 @@ export function whyNotUp(cluster: Cluster, observation: Observation): string | u
 
 function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
   if (canary === undefined || !isAway(canary, observation)) return undefined;
-  return `it waits until the canary ${canary} is back; to go on without it, change \`limits.canary\``;
+  return `it waits until the canary ${canary} is back; to continue without it, change \`limits.canary\``;
 }
 
 function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): string | undefined {
   if (node === limits.canary || limits.waves === undefined) return undefined;
   const away = awayByWave(limits.waves, observation).slice(0, waveOf({ limits }, node)).flat();
   if (away.length === 0) return undefined;
-  return `it waits for ${away.join(', ')} of an earlier wave to be back; to go on without a node, take it out of \`limits.waves\``;
+  return `it waits for ${away.join(', ')} of an earlier wave to be back; to continue without a node, remove it from \`limits.waves\``;
 }
 
 type Waves = NonNullable<Cluster['limits']['waves']>;

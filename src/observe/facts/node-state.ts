@@ -95,7 +95,7 @@ export function etcdText(observed: NodeObservation): string {
 export function readyText(observed: NodeObservation): string {
   const node = observed.facts.kubernetesNode;
   if (node.kind === 'unread') return `the Node ${observed.node} is unknown: ${node.why}`;
-  if (node.value === null) return `Kubernetes knows no Node ${observed.node}`;
+  if (node.value === null) return `Kubernetes has no Node ${observed.node}`;
   return node.value.ready
     ? `Talos on ${observed.node} is not ready`
     : `Node ${observed.node} is not Ready: ${node.value.why ?? 'no reason given'}`;

@@ -62,8 +62,8 @@ async function kernelParameters(session: TalosNodeSession, options: CallOptions)
   const late = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
     const part = `sysctl ${id.replace(/^proc\.sys\./, '')}`;
-    if (param?.isUnsupported === true) return [{ part, why: 'this kernel does not know it' }];
-    if (param === undefined) return [{ part, why: 'the kernel has not taken it' }];
+    if (param?.isUnsupported === true) return [{ part, why: 'this kernel does not support it' }];
+    if (param === undefined) return [{ part, why: 'the kernel has not applied it' }];
     return param.current === value ? [] : [{ part, why: `it is ${param.current}, not ${value}` }];
   });
   return [...late, ...overridden(config, wanted)].map((part) => ({ ...part, isRefused: true }));
@@ -130,7 +130,7 @@ async function kubeletSettings(session: TalosNodeSession, options: CallOptions):
   });
   return missing.length === 0
     ? []
-    : [{ part: 'kubelet', why: `Talos has not taken ${missing.join(', ')}`, isRefused: true }];
+    : [{ part: 'kubelet', why: `Talos has not applied ${missing.join(', ')}`, isRefused: true }];
 }
 
 /** Talos serialises the kubelet's config through its Go type, which omits zero values. */
@@ -158,7 +158,7 @@ async function servicesAwaitingRestart(
     if (service === undefined) return [];
     const startedAt = startOf(service);
     if (startedAt === undefined) return [{ part: id, why: `it is ${service.state}` }];
-    if (startedAt < at) return [{ part: id, why: 'it still runs as before the change' }];
+    if (startedAt < at) return [{ part: id, why: 'it has not restarted since the change' }];
     // Services of extensions have no health check.
     if (service.health === 'healthy' || (service.health === 'unknown' && id !== 'kubelet')) return [];
     return [
@@ -180,9 +180,9 @@ async function staticPods(session: TalosNodeSession, options: CallOptions): Prom
   const pods = await readAll(session, staticPodStatusKind, options);
   return wanted.flatMap(({ metadata: { id, updatedMs } }) => {
     const pod = statusOf(pods, id);
-    if (pod === undefined) return [{ part: id, why: 'its pod is not there' }];
+    if (pod === undefined) return [{ part: id, why: 'its pod does not exist' }];
     if (pod.startedMs !== undefined && pod.startedMs + SECOND_MS <= updatedMs)
-      return [{ part: id, why: 'it still runs as before the change' }];
+      return [{ part: id, why: 'it has not restarted since the change' }];
     return pod.isReady && pod.startedMs !== undefined
       ? []
       : [{ part: id, why: pod.waiting[0] ?? 'its pod is not Ready' }];
@@ -198,5 +198,5 @@ export function laggingComponents({ facts }: NodeObservation): readonly LaggingC
   const late = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);
   if (server === undefined || server.isReady || late.some(({ part }) => part === 'kube-apiserver')) return late;
-  return [...late, { part: 'kube-apiserver', why: `it runs, and is not ready: ${server.why}` }];
+  return [...late, { part: 'kube-apiserver', why: `it is running but not ready: ${server.why}` }];
 }

@@ -25,8 +25,8 @@ export const LOCAL_NETWORK_HINT =
   'If no machine answers, allow your terminal in System Settings > Privacy & Security > Local Network.';
 
 const PORT_STATE_TEXTS: Readonly<Record<PortState, string>> = {
-  open: 'is open, but what listens there does not answer',
-  refused: 'refuses connections: something is on at this address, and nothing listens on the port',
+  open: 'is open, but the service behind it does not answer',
+  refused: 'refuses connections: a host is up at this address, but nothing listens on the port',
   filtered: 'times out (host down, or port filtered)',
   'no-host': 'is on a network that can be reached, but no machine there has this address',
   'no-route': 'cannot be reached: this computer has no route to its network',

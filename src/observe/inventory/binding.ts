@@ -141,7 +141,7 @@ function isElsewhere(seen: NodeObservation, node: KubernetesNodeObservation): bo
 export function rivalRefusal(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
   return {
     message: `${name} still runs at ${address}, on a different machine than the cluster file gives for ${node}`,
-    hint: `Nothing was changed. Write ${name} into the file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
+    hint: `Nothing was changed. Add ${name} to the cluster file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
   };
 }
 
@@ -179,10 +179,10 @@ function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conf
   if (!isTaken && !mayBeSwapped) return undefined;
   return {
     rule: 'name-taken',
-    message: `the file calls the machine at ${seen.reached.address} ${name}, and in the cluster it is ${runsAs}; ${name} ${isTaken ? 'is' : 'may be'} another machine there`,
+    message: `the machine at ${seen.reached.address} is ${name} in the cluster file, but runs as ${runsAs}; another machine ${isTaken ? 'has' : 'may have'} the name ${name}`,
     hint: isGone
-      ? `If that machine is gone for good, write ${runsAs} into the file again, run \`ichor remove ${shellWord(name)}\`, and rename afterwards.`
-      : 'Put the names back, or rename step by step: write a free name for one of the two, `ichor apply --confirm rename:NAME`, then its final name.',
+      ? `If that machine is gone for good, restore the name ${runsAs} in the cluster file, run \`ichor remove ${shellWord(name)}\`, and rename afterwards.`
+      : 'Restore the names, or rename in steps: give one of the two an unused name, run `ichor apply --confirm rename:NAME`, then set its final name.',
   };
 }
 
@@ -197,7 +197,7 @@ function changedRole({ name, role }: MachineSpec, { facts }: NodeObservation): C
   if (runs === role) return undefined;
   return {
     rule: 'role-changed',
-    message: `${name} runs as ${runs}, and the file says ${role}: a role changes only with a reset`,
-    hint: `Write \`role: ${runs}\` back and run \`ichor reset ${shellWord(name)}\`. Then change the role and run \`ichor apply\`.`,
+    message: `${name} runs as ${runs}, but the file says ${role}: changing a role requires a reset`,
+    hint: `Restore \`role: ${runs}\` and run \`ichor reset ${shellWord(name)}\`. Then change the role and run \`ichor apply\`.`,
   };
 }

@@ -77,7 +77,7 @@ function requireAnswer(binding: Binding): Target {
   if (isTarget(binding)) return binding;
   const { node, reached } = binding.seen;
   if (reached.kind === 'maintenance')
-    throw new IchorError('refused', `${node} is in maintenance: it has no config, and takes no such call`, {
+    throw new IchorError('refused', `${node} is in maintenance: it has no config, and does not accept this call`, {
       hint: 'Nothing was changed. Use its power button, or give it a config with `ichor apply` first.',
     });
   const why = 'why' in reached ? `: ${reached.why}` : '';

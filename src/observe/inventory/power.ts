@@ -39,10 +39,10 @@ export function whyMiswired(evidence: PowerEvidence, methods: readonly MethodRep
   for (const { method, reading } of methods) {
     const why = reading?.machine && whyOtherMachine(evidence, reading.machine);
     if (why === undefined) continue;
-    const pin = method === 'ipmi' ? ' If this BMC has a GUID of its own, write that as `power.ipmi.system`.' : '';
+    const pin = method === 'ipmi' ? ' If this BMC has a GUID of its own, set it as `power.ipmi.system`.' : '';
     return {
       message: `${METHOD_TITLES[method]} of ${evidence.spec.name} controls another machine: ${why}`,
-      hint: `Check \`${method === 'proxmox' ? 'proxmox.vmid' : `power.${method}`}\` in the file. For new hardware, write its \`uuid\`.${pin}`,
+      hint: `Check \`${method === 'proxmox' ? 'proxmox.vmid' : `power.${method}`}\` in the file. For new hardware, set its \`uuid\`.${pin}`,
     };
   }
   return undefined;
@@ -77,7 +77,7 @@ export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation
   const { size, voters } = etcdOf(observation);
   const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, Math.floor(size / 2) + 1];
   if (healthy === 0 || healthy >= needed) return undefined;
-  return `etcd works, and only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
+  return `etcd works, but only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
 }
 
 /** The strongest evidence decides: the machine's own report, then the cluster file, then its Node in Kubernetes. */
@@ -95,7 +95,7 @@ function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: C
   if (other !== undefined) return `that of ${other.name}`;
   if (machine.isPinned === true) return undefined;
   const differs = (known: string): string | undefined =>
-    matches(uuid, known) ? undefined : `its UUID is ${uuid}, and that of ${spec.name} is ${known}`;
+    matches(uuid, known) ? undefined : `its UUID is ${uuid}, but ${spec.name} has ${known}`;
   const own = ownWord(spec);
   if (uuid !== undefined && own !== undefined) return differs(own);
   const [serial, wanted] = [distinct(machine.serial, whySerialIsShared), spec.identity.serial];
@@ -103,7 +103,7 @@ function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: C
   const registered = ofNode(spec);
   if (uuid !== undefined && registered !== undefined) return differs(registered);
   if (serial !== undefined && wanted !== undefined)
-    return `its serial number is ${serial}, and that of ${spec.name} is ${wanted}`;
+    return `its serial number is ${serial}, but ${spec.name} has ${wanted}`;
   const owner = valueOf(observation.kubernetes)?.nodes.find(({ systemUuid }) => matches(uuid, systemUuid));
   return owner?.ready === true ? `that of the Node ${owner.name}` : undefined;
 }

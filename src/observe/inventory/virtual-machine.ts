@@ -29,8 +29,8 @@ function whyOther(
   { reached, facts }: NodeObservation,
   machine: FoundMachine,
 ): string | undefined {
-  if (machine.host === undefined) return 'is hidden from the token';
-  if (machine.ofCluster !== undefined) return `has the mark of the cluster ${machine.ofCluster}`;
+  if (machine.host === undefined) return 'is not visible to the API token';
+  if (machine.ofCluster !== undefined) return `is marked as belonging to the cluster ${machine.ofCluster}`;
   // Two clusters of one name have the same marks and UUIDs.
   if (reached.kind === 'foreign' && machine.isRunning) return `may belong to another cluster: ${reached.why}`;
   const answers = reached.kind === 'secure' || reached.kind === 'maintenance';
@@ -42,7 +42,7 @@ function whyOther(
   if (machine.uuid === (uuid ?? identity.uuid) || machine.macs.some((mac) => identity.macs.includes(mac)))
     return undefined;
   return machine.isOurs
-    ? 'is a copy: it has the mark, but another UUID'
+    ? "is a copy: it has Ichor's marker, but a different UUID"
     : `has neither the UUID nor the MAC address of ${name}`;
 }
 

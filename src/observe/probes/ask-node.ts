@@ -25,7 +25,7 @@ export async function askNode(probe: NodeProbe, node: AskedNode, signal: AbortSi
     return await ask(probe, node);
   } catch (reason) {
     signal.throwIfAborted();
-    return fails(`${describeProbe(probe)}: could not be asked: ${messageOf(reason)}`);
+    return fails(`${describeProbe(probe)}: could not be checked: ${messageOf(reason)}`);
   }
 }
 
@@ -162,7 +162,7 @@ async function askWatchdog({ device, timeout }: Of<'watchdog'>, reader: NodeRead
     return new TextDecoder().decode(await reader.session.readFile(path, reader.options)).trim();
   };
   const state = await read('state');
-  if (state === undefined) return fails(`there is no watchdog ${device}: name its kernel module under \`driver\``);
+  if (state === undefined) return fails(`there is no watchdog ${device}: specify its kernel module under \`driver\``);
   if (state !== 'active') return fails(`${device} is ${state}: nothing resets the machine when Talos hangs`);
   const wanted = Number((parseDuration(timeout) ?? 0n) / 1_000_000_000n);
   const [running, left] = [Number(await read('timeout')), await read('timeleft')];
@@ -198,7 +198,7 @@ async function askResource(probe: Of<'resource' | 'volume'>, reader: NodeReader)
 
 async function askProvisioner(probe: Of<'provisioner-path'>, node: AskedNode): Promise<ProbeAnswer> {
   const object = await node.kubernetesNode();
-  if (typeof object === 'string') return fails(`${describeProbe(probe)}: could not be asked: ${object}`);
+  if (typeof object === 'string') return fails(`${describeProbe(probe)}: could not be checked: ${object}`);
   const { namespace, configMap: name, volume } = probe;
   const [config, mounts] = await Promise.all([node.configMap({ namespace, name }), node.reader.mounts()]);
   const mountedAt = mounts.find((mount) => mount.volume === volume)?.target;
@@ -209,12 +209,12 @@ function askNodeObject(
   probe: Of<'allocatable' | 'node-label' | 'node-address'>,
   node: KubernetesNode | string,
 ): ProbeAnswer {
-  if (typeof node === 'string') return fails(`${describeProbe(probe)}: could not be asked: ${node}`);
+  if (typeof node === 'string') return fails(`${describeProbe(probe)}: could not be checked: ${node}`);
   switch (probe.kind) {
     case 'allocatable': {
       const amount = node.allocatable[probe.resource];
       if (amount !== undefined && amount !== '0') return holds(`the Node offers ${amount} ${probe.resource}`);
-      return waits(`the Node does not offer ${probe.resource}: a device plugin in the cluster does that`);
+      return waits(`the Node does not offer ${probe.resource}: a device plugin in the cluster must advertise it`);
     }
     case 'node-label': {
       const label = probe.anyOf.find((key) => key in node.labels);

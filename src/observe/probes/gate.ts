@@ -25,11 +25,11 @@ export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<Pr
   const [missing, isThere] = await Promise.all([firstUnmetCondition(gate, reader), hasText(reader, MERGED, gate.part)]);
   if (missing === undefined)
     return isThere
-      ? holds(`${gate.what} is on the node, with all that it needs`)
-      : waits(`${gate.what} can be given to the node now, all that it needs is there: \`ichor apply\` does it`);
+      ? holds(`${gate.what} is on the node, and its prerequisites are met`)
+      : waits(`${gate.what} can be applied now that its prerequisites are met: run \`ichor apply\``);
   const why = `${unmetText(missing)}: ${missing.todo}`;
   return isThere
-    ? fails(`${gate.what} is on the node without what it needs: ${why}`)
+    ? fails(`${gate.what} is on the node, but a prerequisite is missing: ${why}`)
     : waits(`${gate.what} is held back: ${why}`);
 }
 
@@ -44,5 +44,5 @@ async function hasText(reader: NodeReader, path: string, text: string): Promise<
 }
 
 function unmetText({ path, lacks }: GateCondition): string {
-  return lacks === undefined ? `${path} is not there` : `${path} names ${lacks}`;
+  return lacks === undefined ? `${path} does not exist` : `${path} names ${lacks}`;
 }

@@ -84,10 +84,10 @@ export async function queryDns(node: Asked, now: number): Promise<Record<'asked'
 async function testResolvers(node: TestedNode, resolvers: readonly string[], now: number): Promise<TestResult> {
   const { asked, failure } = await queryDns(node, now);
   if (asked !== undefined && resolvers.length > 0 && ![HOST_DNS, ...resolvers].includes(asked))
-    return { kind: 'untested', why: `the name servers: ${node.name} itself still asks ${asked}` };
+    return { kind: 'untested', why: `the name servers: ${node.name} itself still queries ${asked}` };
   if (failure === undefined) return PASSED;
   const names = resolvers.length === 0 ? 'its name servers' : resolvers.join(' or ');
-  return { kind: 'failed', waitingFor: `${names} to answer a DNS query of ${node.name}` };
+  return { kind: 'failed', waitingFor: `${names} to answer a DNS query from ${node.name}` };
 }
 
 const HOST_DNS = '127.0.0.53';
@@ -108,7 +108,7 @@ async function testTime(node: TestedNode): Promise<TestResult> {
 
 /** Undefined if one of the servers answers the node. */
 export async function whyNoTimeServer(node: TestedNode, servers: readonly string[]): Promise<string | undefined> {
-  let why = 'it knows none';
+  let why = 'none is configured';
   for (const server of servers.slice(0, MAX_SERVERS)) {
     const silence = await timeQueryError(node, server);
     if (silence === undefined) return undefined;

@@ -33,11 +33,11 @@ export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): 
       `local-path-provisioner refuses volumes here: its nodePathMap names neither ${nodeName} nor a default`,
     );
   if (mountedAt === undefined)
-    return fails(`${volume} is not mounted, and the provisioner already uses ${folders.join(', ')}`);
+    return fails(`${volume} is not mounted, but the provisioner already uses ${folders.join(', ')}`);
   const stray = folders.find((folder) => folder !== mountedAt && !folder.startsWith(`${mountedAt}/`));
   return stray === undefined
-    ? holds(`local-path-provisioner makes volumes in ${folders.join(', ')}, where ${volume} is mounted`)
-    : fails(`local-path-provisioner makes volumes in ${stray}, and ${volume} is mounted at ${mountedAt}`);
+    ? holds(`local-path-provisioner creates volumes in ${folders.join(', ')}, where ${volume} is mounted`)
+    : fails(`local-path-provisioner creates volumes in ${stray}, but ${volume} is mounted at ${mountedAt}`);
 }
 
 /** The node's directories across all storage classes. Undefined if the provisioner's config is invalid. */

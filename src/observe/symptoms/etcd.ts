@@ -14,7 +14,7 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
       {
         kind: 'etcd-majority',
         service: 'etcd',
-        message: 'etcd has lost its majority, and Kubernetes does not work without it',
+        message: 'etcd has lost quorum, so Kubernetes does not work',
         hint: 'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
       },
     ];
@@ -44,7 +44,7 @@ export function isLeaderless({ leaderId, isLearner }: EtcdMemberStatus): boolean
 export function describeAlarm(alarm: EtcdAlarmName): Pick<NodeProblem, 'message' | 'hint'> {
   return alarm === 'NOSPACE'
     ? {
-        message: 'etcd has the alarm NOSPACE: its database is over its quota, and the cluster takes no writes',
+        message: 'etcd has the alarm NOSPACE: its database is over its quota, and the cluster rejects writes',
         hint: 'Run `ichor etcd alarms --clear`. If the data itself fills the quota, raise `quota-backend-bytes` in `cluster.etcd.extraArgs` and run `ichor apply`.',
       }
     : {

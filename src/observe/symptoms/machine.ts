@@ -72,8 +72,8 @@ export async function readLabelProblems(source: ProblemSource): Promise<readonly
   return [
     {
       kind: 'label',
-      message: `Kubernetes does not let the node set the label ${refused.join(', ')}, and so takes none of its other labels and annotations`,
-      hint: 'Take the label out of the file, and set it with kubectl.',
+      message: `Kubernetes does not let the node set the label ${refused.join(', ')}, so none of its other labels and annotations are applied`,
+      hint: 'Remove the label from the cluster file, and set it with kubectl.',
     },
   ];
 }
