@@ -107,9 +107,9 @@ test('without a majority, status names it and waits for no API server', async ()
 
   expect(problem).toMatchObject({
     state: 'failed',
-    message: expect.stringContaining('cp-1: etcd has lost its majority'),
+    message: expect.stringContaining('cp-1: etcd has lost quorum'),
   });
-  expect(observation.kubernetes).toEqual({ kind: 'unread', why: 'etcd has lost its majority' });
+  expect(observation.kubernetes).toEqual({ kind: 'unread', why: 'etcd has lost quorum' });
   expect(world.clock.now() - since).toBeLessThan(5_000);
 });
 

@@ -44,7 +44,7 @@ test('an image that is evicted while it is pulled is told, with what the disk ha
   expect(during).toMatchObject({
     state: 'failed',
     message:
-      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, begun 3 times: an image is stored twice until it is unpacked; ' +
+      'w-1 has DiskPressure while it pulls ghcr.io/home/rocm:7, attempted 3 times: an image is stored twice until it is unpacked; ' +
       'EPHEMERAL has 30.1 GB (28.0 GiB), enough for an image of 11.7 GB (10.9 GiB). Give the node a larger disk, or enlarge EPHEMERAL',
   });
   expect(during?.evidence).toEqual([

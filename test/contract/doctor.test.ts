@@ -87,7 +87,7 @@ test('a run that stalls and fails prints the cause once, before its own last wor
   const code = await backend.ichor(['apply', '--yes'], (line) => (text += `${line}\n`)).ended;
 
   expect(code).not.toBe(0);
-  expect(text.match(/w-1: The kubelet refuses a setting \[kubelet-bad-setting\]/g), text).toHaveLength(1);
+  expect(text.match(/w-1: The kubelet rejects a setting \[kubelet-bad-setting\]/g), text).toHaveLength(1);
 });
 
 test('plan and doctor name the restore of a backup only where apply would create an empty cluster', async () => {
@@ -187,7 +187,7 @@ describe('a report', () => {
     [
       'a missing GPU extension',
       inside('wanted', { extensions: ['amdgpu'] }),
-      /only an upgrade brings them[^]*missing: amdgpu/,
+      /only an upgrade installs them[^]*missing: amdgpu/,
     ],
     // @proves S3-24
     [
@@ -196,7 +196,11 @@ describe('a report', () => {
       /the file says 10\.0\.4\.22; the node has 10\.0\.4\.21/,
     ],
     // @proves S4-56
-    ['another version of Talos', facts({ talos: 'v1.12.4' }), /it runs v1\.12\.4, and the file says v1\.13\.9/],
+    [
+      'another version of Talos',
+      facts({ talos: 'v1.12.4' }),
+      /it runs v1\.12\.4, but the cluster file specifies v1\.13\.9/,
+    ],
     // @proves S4-57
     [
       'a Realtek card',

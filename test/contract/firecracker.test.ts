@@ -64,11 +64,11 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   expect(fresh.containerd).not.toContain('blockfile');
   expect(fresh.condition).toMatchObject({
     state: 'waiting',
-    message: `ryzen: containerd’s part is held back: ${SCRATCH} is not there: \`ichor export feature kata-firecracker\` writes the pod that makes it`,
+    message: `ryzen: containerd’s part is held back: ${SCRATCH} does not exist: \`ichor export feature kata-firecracker\` writes the pod that makes it`,
   });
   expect(prepared).toMatchObject({
     state: 'waiting',
-    message: expect.stringMatching(/^ryzen: containerd’s part can be given to the node now, .*`ichor apply`/),
+    message: expect.stringMatching(/^ryzen: containerd’s part can be applied now .*`ichor apply`/),
   });
   expect([unconfirmed.steps, unconfirmed.differences]).toMatchObject([
     [],
@@ -96,7 +96,7 @@ test('without its scratch file, or with a containerd.toml that disables it, the 
   });
   expect(early).toMatchObject({
     state: 'failed',
-    message: expect.stringContaining('containerd’s part is on the node without what it needs'),
+    message: expect.stringContaining('containerd’s part is on the node, but a prerequisite is missing'),
   });
 });
 
@@ -129,6 +129,6 @@ test('without Firecracker the stages stop before containerd, and nothing is left
   expect((await world.plan()).plan.steps).toEqual([]);
   expect(await featureOf(world)).toMatchObject({
     state: 'waiting',
-    message: expect.stringContaining('/usr/local/bin/firecracker is not there'),
+    message: expect.stringContaining('/usr/local/bin/firecracker does not exist'),
   });
 });

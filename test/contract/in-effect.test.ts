@@ -44,7 +44,7 @@ test('an API server that runs and does not answer keeps its argument from the ot
   const results = [await run.apply(), await run.apply()];
 
   expect(results).toMatchObject([
-    { exit: 3, message: expect.stringContaining('it runs, and is not ready') },
+    { exit: 3, message: expect.stringContaining('it is running but not ready') },
     { exit: 3 },
   ]);
   const configs = [];

@@ -15,7 +15,7 @@ test.each([
   { what: 'a running worker' },
   { what: 'a dead worker during another run', isOff: true, holder: 'a job' },
   { what: 'a running worker during another run', holder: 'a job', refusal: 'is being changed by a job' },
-  { what: 'a worker whose name is swapped', text: SWAPPED, refusal: 'in the cluster it is w-2' },
+  { what: 'a worker whose name is swapped', text: SWAPPED, refusal: 'but runs as w-2' },
   { what: 'a control plane listed as a worker', text: DEMOTED, node: 'cp-3', refusal: 'runs as controlplane' },
   { what: 'the same while it is off', text: DEMOTED, node: 'cp-3', isOff: true, refusal: 'is a member of etcd' },
 ])('the order for $what follows the cluster', async ({ text = TEXT, node = 'w-1', isOff, holder, refusal }) => {

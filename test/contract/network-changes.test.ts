@@ -126,7 +126,7 @@ function open(ports: string): string {
 describe('a change that is wrong ends with the node on its old network, and no other node gets it', () => {
   const wrong: readonly (readonly [name: string, change: Wish, why: string])[] = [
     ['a gateway that is none', { gateway: '10.0.4.254' }, 'the gateway 10.0.4.254 to answer cp-2'],
-    ['a resolver that does not answer', { nameserver: '10.0.4.77' }, '10.0.4.77 to answer a DNS query of cp-2'],
+    ['a resolver that does not answer', { nameserver: '10.0.4.77' }, '10.0.4.77 to answer a DNS query from cp-2'],
     ['a firewall without the port of Talos', { patches: [BLOCK, open('2379-2380, 6443')] }, 'cp-2 to'],
     ['a firewall without the ports of etcd', { patches: [BLOCK, open('50000-50001, 6443')] }, 'etcd on cp-2'],
     ['a firewall without the port of Kubernetes', { patches: [BLOCK, open('50000-50001, 2379-2380')] }, 'port 6443'],

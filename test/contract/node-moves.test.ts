@@ -150,9 +150,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
 
     expect(waiting.exit).toBe(2);
     expect(waiting.plan?.findings.map(({ rule }) => rule)).toContain('issuer-changes');
-    expect(JSON.stringify(waiting.plan?.differences)).toContain(
-      'it follows when a control plane has the VIP 10.0.4.99',
-    );
+    expect(JSON.stringify(waiting.plan?.differences)).toContain('it waits until a control plane has the VIP 10.0.4.99');
     for (const config of configs) expect(config).not.toContain('https://10.0.4.99');
     expect(configs[0]).toContain('- 10.0.4.100');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
@@ -347,8 +345,8 @@ test('two running nodes whose names were swapped in the file are not taken for e
     {
       node: 'w-2',
       message:
-        'the file calls the machine at 10.0.4.121 w-2, and in the cluster it is w-1; w-2 is another machine there',
-      hint: expect.stringContaining('write a free name for one of the two'),
+        'the machine at 10.0.4.121 is w-2 in the cluster file, but runs as w-1; another machine has the name w-2',
+      hint: expect.stringContaining('give one of the two an unused name'),
     },
     { node: 'w-1' },
   ]);

@@ -68,7 +68,7 @@ test('a node with another role in the file gets no step, and the way out', async
 
   expect(result).toMatchObject({
     exit: 4,
-    message: 'w-1 runs as worker, and the file says controlplane: a role changes only with a reset',
+    message: 'w-1 runs as worker, but the file says controlplane: changing a role requires a reset',
     hint: expect.stringContaining('ichor reset w-1'),
     outcomes: [],
     plan: { differences: [] },

@@ -138,7 +138,7 @@ const STATES: Record<string, Row> = {
       fleet
         .simulation('home')
         .act(PLANE, (turn) => deleteObject(turn, { kind, namespace: 'kube-system', name: 'kube-proxy' }));
-      expect((await run(fleet, 'doctor --probe')).text).toMatch(/Consequences:\s+.*Pods do not reach Services/);
+      expect((await run(fleet, 'doctor --probe')).text).toMatch(/Consequences:\s+.*Pods cannot reach Services/);
     },
     cause: 'manifest-object-missing',
     alert: 'ProblemFound',

@@ -69,7 +69,7 @@ test('the extensions of each node are those of its schematic, with their version
   });
   expect(after).toMatchObject({
     state: 'failed',
-    message: 'cp-1: the image does not have iscsi-tools; it has btrfs, which the file does not name',
+    message: 'cp-1: the image does not have iscsi-tools; it has btrfs, which the cluster file does not list',
   });
 });
 
@@ -278,7 +278,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
     state: 'succeeded',
     evidence: [
       'cp-1: the volume u-data is ready',
-      'cp-1: local-path-provisioner makes volumes in /var/mnt/data, where u-data is mounted',
+      'cp-1: local-path-provisioner creates volumes in /var/mnt/data, where u-data is mounted',
       'cluster: StorageClass local-path has the provisioner rancher.io/local-path',
       'cluster: 1 of 1 pods app=local-path-provisioner in local-path-storage are Ready',
     ],
@@ -289,7 +289,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
   expect(astray).toMatchObject({
     state: 'failed',
     message:
-      'cp-1: local-path-provisioner makes volumes in /opt/local-path-provisioner, and u-data is mounted at /var/mnt/data',
+      'cp-1: local-path-provisioner creates volumes in /opt/local-path-provisioner, but u-data is mounted at /var/mnt/data',
   });
   expect(silent).toMatchObject({
     state: 'running',

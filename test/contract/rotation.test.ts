@@ -173,7 +173,7 @@ test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays 
   expect(certs.os.crt).not.toBe(before.certs.os.crt);
   expect({ ...rest, certs: { ...certs, os: before.certs.os } }).toEqual(before);
   expect((await lab.ichor('certificates', 3)).text).toMatch(
-    /is not from the cluster's present CA.\n +ichor talosconfig --replace/,
+    /was not issued by the cluster's current CA.\n +ichor talosconfig --replace/,
   );
   await lab.ichor('apply --yes');
 });

@@ -76,9 +76,9 @@ describe('one node with a volume for pods', () => {
     expect(full.code).toBe(3);
     expect(full.stdout).toMatch(/rtl8125b-2\.fw: extension realtek-firmware has it/);
     expect(full.stdout).toMatch(
-      /✗ no node runs out of disk: cp-1 has DiskPressure: make the kubelet remove unused images earlier \(imageGCHighThresholdPercent: 70/,
+      /✗ no node is low on disk: cp-1 has DiskPressure: make the kubelet remove unused images earlier \(imageGCHighThresholdPercent: 70/,
     );
-    expect(healed.stdout).toContain('✓ no node runs out of disk: 1 of 1 nodes');
+    expect(healed.stdout).toContain('✓ no node is low on disk: 1 of 1 nodes');
   });
 
   it('what others wrote is not written over', async () => {
@@ -108,7 +108,9 @@ describe('one node with a volume for pods', () => {
       expect(written.code, written.stderr).toBe(0);
       expect(applied.status, applied.stderr).toBe(0);
       expect(after.stdout).toContain('✓ feature local-path: 1 of 1 nodes');
-      expect(after.stdout).toContain('local-path-provisioner makes volumes in /var/mnt/data, where u-data is mounted');
+      expect(after.stdout).toContain(
+        'local-path-provisioner creates volumes in /var/mnt/data, where u-data is mounted',
+      );
       expect(after.stdout).toMatch(/u-data +ready .* \/var\/mnt\/data/);
     },
   );

@@ -113,13 +113,13 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
     test('a control plane that it never reaches and a backend that is none are named', async () => {
       expect(await problemsWith(['10.0.4.101', '10.0.4.102', WORKER])).toEqual([
         'it never reaches cp-3, which does answer',
-        `it also leads to a server named ${WORKER}, which is not a control plane in the file`,
+        `it also forwards to a server named ${WORKER}, which is not a control plane in the file`,
       ]);
     });
 
     test('with one backend it is said that this may be its way to choose', async () => {
       expect(await problemsWith(['10.0.4.101'])).toEqual([
-        expect.stringMatching(/all 24 connections through it reach cp-1, and none cp-2 or cp-3: either/),
+        expect.stringMatching(/all 24 connections through it reach cp-1, and none reach cp-2 or cp-3: either/),
       ]);
     });
   },

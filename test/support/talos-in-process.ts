@@ -77,7 +77,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     if (met.mode === 'maintenance' && dialling.fingerprint !== undefined && seen !== dialling.fingerprint) {
       throw new TalosApiError(
         'fingerprint-mismatch',
-        `${describeTarget(dialled)} shows the key ${seen ?? '(none)'}, but the expected key is ${dialling.fingerprint}`,
+        `${describeTarget(dialled)} presents the key ${seen ?? '(none)'}, but the expected key is ${dialling.fingerprint}`,
       );
     }
     mode = met.mode;
@@ -110,7 +110,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     },
   };
   const drop = (): void => {
-    epoch.abort(new ConnectError('the connection was given up', Code.Unavailable));
+    epoch.abort(new ConnectError('the connection was dropped', Code.Unavailable));
     epoch = newEpoch();
     open = undefined;
   };
@@ -149,7 +149,7 @@ function meet(
     ? { mode: 'maintenance', transport: other }
     : new TalosApiError(
         'in-maintenance',
-        `${describeTarget({ node, host, port })} is in maintenance mode: it has no config of this cluster`,
+        `${describeTarget({ node, host, port })} is in maintenance mode: it has no config for this cluster`,
       );
 }
 

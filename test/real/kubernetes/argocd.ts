@@ -35,7 +35,7 @@ export function describeArgoCd(session: KubernetesSession | undefined): void {
         },
         { intervalMs: 500 },
       );
-      expect(left).toEqual(['Application argocd/cluster: sync Unknown, health Unknown: no sync has ended yet']);
+      expect(left).toEqual(['Application argocd/cluster: sync Unknown, health Unknown: no sync has finished yet']);
       expect(runningProducts(await listWorkloads(session.objects)).gitOpsTools).toMatchObject([
         {
           product: 'argocd',

@@ -141,7 +141,9 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
       const seen = async () => (await session.nodes()).map(observationOf).find(({ name }) => name === 'lost');
       await until(async () => (await seen())?.ready === false);
 
-      await expect(drain('lost', 100)).rejects.toThrow(/upgrade\/db-\S+ does not end: the kubelet does not stop it/);
+      await expect(drain('lost', 100)).rejects.toThrow(
+        /upgrade\/db-\S+ is stuck terminating: the kubelet has not stopped it/,
+      );
       expect(await seen()).toMatchObject({ ready: false, waitsForCni: false });
     });
   });
