@@ -38,7 +38,7 @@ export interface TalosClientOptions extends IssueOptions {
 export async function issueTalosClientCertificate(authority: PemPair, options: TalosClientOptions): Promise<PemPair> {
   if (options.roles.length === 0) {
     throw new IchorError('invalid-input', 'a Talos client certificate needs a role', {
-      hint: 'Give at least one role, for example os:reader.',
+      hint: 'Specify at least one role, for example os:reader.',
     });
   }
   return issue(authority, {

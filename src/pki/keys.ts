@@ -41,12 +41,12 @@ export function readPrivateKey(pem: string): KeyObject {
       format: 'der',
       type: DER_FORMS[block.label] ?? 'pkcs8',
     });
-    if (key.asymmetricKeyType === 'rsa' && !isSoundRsa(key)) throw new Error('its numbers do not belong together');
+    if (key.asymmetricKeyType === 'rsa' && !isSoundRsa(key)) throw new Error('its RSA parameters are inconsistent');
     return key;
   } catch (cause) {
     throw new IchorError(
       'invalid-input',
-      `the private key (${block.label}) cannot be read: its content is not a key of that form`,
+      `the private key (${block.label}) cannot be read: its content is not a key in that format`,
       {
         hint: 'Encrypted PEM keys and SSH keys are not accepted; Talos writes ED25519, EC, RSA or PKCS#8 keys.',
         cause,
