@@ -135,8 +135,8 @@ describe('power control', () => {
     const { power, run, setPower } = await open(REDFISH, { redfish: ['deaf'] });
     await setPower(true);
 
-    await expect(run(power.control.off('off', CALL))).rejects.toThrow('does not show its effect');
-    await expect(run(power.nextBoot.override({ source: 'pxe' }, CALL))).rejects.toThrow('does not show its effect');
+    await expect(run(power.control.off('off', CALL))).rejects.toThrow('shows no change');
+    await expect(run(power.nextBoot.override({ source: 'pxe' }, CALL))).rejects.toThrow('shows no change');
   });
 
   it('never takes the first of several systems', async () => {
@@ -241,7 +241,7 @@ describe('power control', () => {
   it('uses only the cipher suite of the file, and does not blame the password for it', async () => {
     const { power, run } = await open('ipmi: { address: 10.0.9.1, cipherSuite: 8 }');
 
-    await expect(run(power.control.on(CALL))).rejects.toThrow('no session with cipher suite 8');
+    await expect(run(power.control.on(CALL))).rejects.toThrow('refuses a session for this user with cipher suite 8');
   });
 
   // @proves F1-46

@@ -58,7 +58,7 @@ describe.each(['stop', 'delete', 'replaceSystemDisk'] as const)(
   '`%s` refuses a VM that has changed since the plan',
   (call) => {
     test.each([
-      [{ description: 'mine now' }, 'lacks the mark'],
+      [{ description: 'mine now' }, 'lacks the ownership marker'],
       [{ scsi5: 'local-lvm:10' }, 'it has the new disk local-lvm:vm-301-disk-4'],
       [{ ide3: 'local-lvm:10' }, 'it has the new disk local-lvm:vm-301-disk-4'],
       [{}, 'its UUID is'],

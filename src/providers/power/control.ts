@@ -164,7 +164,7 @@ export class PowerControl {
     if (failure !== undefined) throw failure;
     throw new IchorError(
       'failed',
-      `${METHOD_TITLES[method.name]} accepted the command, but does not show its effect after ${ms / 1000} s`,
+      `${METHOD_TITLES[method.name]} accepted the command, but shows no change after ${ms / 1000} s`,
       {
         hint: '`ichor power status` shows what the device reports now. A BMC that ignores commands often needs a reset.',
       },

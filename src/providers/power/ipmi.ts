@@ -71,7 +71,7 @@ async function readMachine(tool: Ipmitool, device: Device, signal: AbortSignal):
   const uuid = /GUID\s*: ([\da-f-]{36})/i.exec(stdout)?.[1]?.toLowerCase();
   if (device.system === undefined) return optional('uuid', uuid);
   if (uuid === device.system.toLowerCase()) return { uuid, isPinned: true };
-  const message = `${labelOf('ipmi', device)}: its GUID is ${uuid ?? 'unknown'}, and \`power.ipmi.system\` says ${device.system}`;
+  const message = `${labelOf('ipmi', device)}: its GUID is ${uuid ?? 'unknown'}, but \`power.ipmi.system\` is ${device.system}`;
   throw new IchorError('identity-mismatch', message, { hint: 'Another BMC has this address. Nothing was switched.' });
 }
 
@@ -125,7 +125,7 @@ class Ipmitool {
     const suites = this.#device.cipherSuite ?? '17 or 3';
     throw new IchorError(
       'permission-denied',
-      `${this.#label}: it gives this user no session with cipher suite ${suites}`,
+      `${this.#label}: it refuses a session for this user with cipher suite ${suites}`,
       {
         hint: 'Make the user an operator or administrator, or set `power.ipmi.cipherSuite` to a suite that the BMC supports.',
       },

@@ -100,7 +100,7 @@ function accessOf(
       // An empty host would mean this computer.
       if (host === '')
         throw new IchorError('invalid-input', `\`power.${kind}.address\` is not a valid address`, {
-          hint: 'Write HOST, HOST:PORT or a URL.',
+          hint: 'Use HOST, HOST:PORT or a URL.',
         });
       if (sampleLogin !== undefined || login === undefined) return sampleLogin;
       const text = await secret(login.secret);

@@ -58,7 +58,7 @@ export class NextBoot {
     );
     if (isTaken || !(wipes || by?.name === 'netboot')) return by;
     throw new IchorError('refused', 'no `ichor serve netboot` for this cluster runs on this computer', {
-      hint: 'The power was not touched. Start the boot server as the same user, and run this command again.',
+      hint: 'The power state was not changed. Start the boot server as the same user, and run this command again.',
     });
   }
 
@@ -91,7 +91,7 @@ export class NextBoot {
     const attempt = (what: string, work: Promise<void> | undefined): Promise<unknown> | undefined =>
       work?.catch((reason: unknown) => problems.push(`${what} (${messageOf(reason)})`));
     if (this.#isOrdered)
-      await attempt('the order to the boot server holds until it expires', this.#parts.server.withdraw());
+      await attempt('the boot server keeps the boot request until it expires', this.#parts.server.withdraw());
     for (const method of this.#armed) await attempt('the boot override may still be set', this.#clear(method, signal));
     for (const method of this.#inserted) await attempt('the ISO may still be inserted', method.boot?.eject?.(signal));
     this.#isOrdered = false;

@@ -105,7 +105,7 @@ function createPlugMethod({ name, plug, device, offMs }: PlugParts, outlet: Outl
     if (plug.id !== undefined && own !== plug.id)
       throw device.error(
         'identity-mismatch',
-        `its MAC address is ${quoted(own)}, and \`power.${name}.id\` says ${plug.id}`,
+        `its MAC address is ${quoted(own)}, but \`power.${name}.id\` is ${plug.id}`,
         'Another plug has this address now. That plug was not switched.',
       );
     if (typeof isOn !== 'boolean')

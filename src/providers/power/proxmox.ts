@@ -17,7 +17,7 @@ export function createProxmoxPower(node: NodeSpec, machines: NodeMachines): Powe
       const vm = await machines.look(node, signal);
       if (vm.kind !== 'there' || vm.host === undefined)
         throw new IchorError('not-found', `Proxmox shows no VM ${vm.vmid} for ${node.name}`, {
-          hint: vm.kind === 'there' ? 'The token has no right to see the VM.' : '`ichor apply` creates the VM.',
+          hint: vm.kind === 'there' ? 'The token lacks permission to see the VM.' : '`ichor apply` creates the VM.',
         });
       return {
         state: vm.isRunning ? 'on' : 'off',

@@ -102,7 +102,7 @@ export class RedfishClient {
       if (/Exception|Killed|Cancelled/.test(state)) reply = { ...reply, status: 500 };
       return reply.status !== 202 && !/New|Starting|Running|Pending/.test(state);
     });
-    return hasEnded ? reply : { ...reply, status: 504, body: 'its task did not end' };
+    return hasEnded ? reply : { ...reply, status: 504, body: 'its task did not finish' };
   }
 
   /** Uses only the path of a link or redirect, so that the password never goes to another host. */

@@ -162,7 +162,7 @@ class RedfishSystem {
       throw this.#client.error(
         'invalid-input',
         system === undefined ? `it has no system${wanted === undefined ? '' : ` ${wanted}`}` : 'it has several systems',
-        `Write one of these as \`power.redfish.system\`: ${quoted(systems.map(({ fields }) => textField(fields, 'Id')).join(', '))}.`,
+        `Set \`power.redfish.system\` to one of these: ${quoted(systems.map(({ fields }) => textField(fields, 'Id')).join(', '))}.`,
       );
     this.#path = system.path;
     return system;

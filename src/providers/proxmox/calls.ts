@@ -21,9 +21,9 @@ export async function follow(
 /** Succeeds if the VM runs already. */
 export async function start(work: VmContext, host: string): Promise<void> {
   const { session, vmid, signal } = work;
-  work.report(`${host} switches the virtual machine ${vmid} on`);
+  work.report(`starting VM ${vmid} on ${host}`);
   try {
-    await follow(work, `starting the machine ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
+    await follow(work, `starting VM ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
   } catch (reason) {
     // The VM was started by another client, or by an earlier call whose response was lost.
     if (!messageOf(reason).includes('already running')) throw reason;
@@ -65,13 +65,9 @@ export async function awaitPower(work: VmContext, host: string, isRunning: boole
 export async function requireVm(work: VmContext): Promise<VmReading> {
   const found = await read(work);
   if (typeof found !== 'string') return found;
-  throw new IchorError(
-    'not-found',
-    `VM ${work.vmid} of ${work.node.name} does not exist, or the token may not see it`,
-    {
-      hint: '`ichor plan` shows what is there now.',
-    },
-  );
+  throw new IchorError('not-found', `VM ${work.vmid} of ${work.node.name} does not exist, or the token cannot see it`, {
+    hint: '`ichor plan` shows the current state.',
+  });
 }
 
 export async function update(

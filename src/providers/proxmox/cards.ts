@@ -48,7 +48,7 @@ export async function checkBridges(
     if (mtu > limit)
       throw new IchorError(
         'failed',
-        `Proxmox: the bridge ${bridge} on ${host} has the MTU ${limit}, so a card cannot have ${mtu}`,
+        `Proxmox: the bridge ${bridge} on ${host} has the MTU ${limit}, so a NIC cannot use ${mtu}`,
         {
           hint: 'Raise the MTU of the bridge, its ports and the switch first, or lower `mtu` in the cluster file.',
         },

@@ -106,7 +106,7 @@ export async function adopt(work: VmContext, { uuid }: VmIdentity): Promise<VmOu
   const reading = await requireVm(work);
   const { machine, config } = reading;
   refuseIfChanged(work, machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`);
-  refuseIfChanged(work, machine.ofCluster && `it has the mark of the cluster ${machine.ofCluster}`);
+  refuseIfChanged(work, machine.ofCluster && `it is marked as belonging to the cluster ${machine.ofCluster}`);
   const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
   const owner = { cluster: work.cluster.name, node: work.node.name };

@@ -87,7 +87,7 @@ function verdictOf(reply: ProxmoxReply): Verdict {
         hint: 'Grant the privilege that the error names. With privilege separation, both the token and its user need each privilege: docs/guide/proxmox.md lists them.',
       };
     case 501:
-      return { code: 'unsupported', hint: 'This version of Proxmox VE may be older than what Ichor knows.' };
+      return { code: 'unsupported', hint: 'This version of Proxmox VE may be older than Ichor supports.' };
     // Pseudo codes of AnyEvent::HTTP: the API host cannot reach the target host.
     case 595:
     case 596:

@@ -35,7 +35,7 @@ export function whyNotSame(
   machine: FoundMachine,
   { vmid, uuid }: Pick<PlannedVm, 'vmid' | 'uuid'>,
 ): string | undefined {
-  if (!machine.isOurs || machine.vmid !== vmid) return 'its description lacks the mark of this node';
+  if (!machine.isOurs || machine.vmid !== vmid) return 'its description lacks the ownership marker of this node';
   return machine.uuid === uuid ? undefined : `its UUID is ${machine.uuid ?? 'missing'}, not ${uuid}`;
 }
 
@@ -57,7 +57,7 @@ export function findDeletionBlocker(machine: FoundMachine, node: string, loses: 
   if (isProtected !== true)
     return loses === 'vm' ? (whyUnderHa(machine, node) ?? whyReplicated(machine, node)) : whyInSnapshots(machine, node);
   return new IchorError('refused', `VM ${vmid} of ${node} is protected in Proxmox`, {
-    hint: `Write \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
+    hint: `Set \`proxmox: { protection: false }\` and run \`ichor apply\`, or run \`qm set ${vmid} --protection 0\` on its host.`,
   });
 }
 
@@ -68,7 +68,7 @@ function whyInSnapshots({ vmid, systemSnapshots = [] }: FoundMachine, node: stri
     'refused',
     `VM ${vmid} of ${node} has the ${snapshots}, so Proxmox cannot delete its system disk`,
     {
-      hint: `Delete each snapshot first: \`qm delsnapshot ${vmid} ${systemSnapshots[0]}\` on its host. To keep a way back, take a Proxmox backup of the VM.`,
+      hint: `Delete each snapshot first: \`qm delsnapshot ${vmid} ${systemSnapshots[0]}\` on its host. To be able to roll back, take a Proxmox backup of the VM.`,
     },
   );
 }

@@ -20,7 +20,7 @@ export async function ensureVmRunning(work: VmContext): Promise<VmOutcome> {
   if (found === 'hidden' || !found.machine.isOurs)
     throw new IchorError(
       'refused',
-      `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token may not see' : found.machine.name}) was not created by Ichor for ${work.node.name}`,
+      `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token cannot see' : found.machine.name}) was not created by Ichor for ${work.node.name}`,
       { hint: 'The VM was not touched. Choose another `proxmox.vmid`.' },
     );
   if (found.machine.isRunning) return ACCEPTED;
@@ -32,9 +32,7 @@ export async function ensureVmRunning(work: VmContext): Promise<VmOutcome> {
 }
 
 export function retryIfLocked({ machine: { lock, vmid }, host }: VmReading): VmOutcome | undefined {
-  return lock === undefined
-    ? undefined
-    : { kind: 'retry', why: `the machine ${vmid} on ${host} to be unlocked (${lock})` };
+  return lock === undefined ? undefined : { kind: 'retry', why: `VM ${vmid} on ${host} to be unlocked (${lock})` };
 }
 
 /** Checks rights, storages and devices, and resolves with the volume of the image once the host has it. */
@@ -94,12 +92,11 @@ async function create(work: VmContext): Promise<VmOutcome> {
   const iso = await prepare(work, host);
   const uuid = node.identity.uuid ?? derivedUuid(cluster.name, vmid);
   const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
-  work.report(`${host} creates the virtual machine ${vmid}`);
+  work.report(`creating VM ${vmid} on ${host}`);
   const creation = await session.create(host, vmid, wanted, { signal });
   // The next poll shows who owns the id.
-  if (creation.kind === 'taken')
-    return { kind: 'retry', why: `Proxmox to show whose machine ${vmid} is: ${creation.why}` };
-  await follow(work, `creating the machine ${vmid} on ${host}`, creation.task);
+  if (creation.kind === 'taken') return { kind: 'retry', why: `Proxmox to show who owns VM ${vmid}: ${creation.why}` };
+  await follow(work, `creating VM ${vmid} on ${host}`, creation.task);
   await setTags(work, tags);
   await edit(work, await requireVm(work), ({ action }) => action === 'grow');
   await start(work, host);
@@ -112,6 +109,6 @@ async function setTags(work: VmContext, tags: string | number): Promise<void> {
     await update(work, await requireVm(work), { set: { tags } });
   } catch (reason) {
     if (!(reason instanceof IchorError) || !['failed', 'permission-denied'].includes(reason.code)) throw reason;
-    work.report(`VM ${work.vmid} gets no tags: ${reason.message}`);
+    work.report(`VM ${work.vmid} could not be tagged: ${reason.message}`);
   }
 }

@@ -39,7 +39,7 @@ export async function checkRights(
   } catch (reason) {
     signal.throwIfAborted();
     // Not fatal: each later call reports its own missing privilege.
-    report(`the rights of the token could not be looked up (${messageOf(reason)}); skipping this check`);
+    report(`the token's privileges could not be read (${messageOf(reason)}); skipping this check`);
     return;
   }
   if (missing.length === 0) return;

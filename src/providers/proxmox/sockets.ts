@@ -39,12 +39,9 @@ export function createSocketProxmoxConnector({ clock, dialer }: SocketConnectorO
 async function connect({ host, port, trust }: ProxmoxTarget, dialer: Dialer, signal: AbortSignal): Promise<Socket> {
   const [address, server] = [dialer.dial(host, port), `Proxmox API at ${socketKey(host, port)}`];
   if (address === undefined) throw new IchorError('unreachable', `${server}: nothing is there`);
-  const refusal = (
-    shown: string,
-    why = 'its certificate has another fingerprint than `proxmox.fingerprint` says',
-  ): Error =>
+  const refusal = (shown: string, why = 'its certificate does not match `proxmox.fingerprint`'): Error =>
     new IchorError('identity-mismatch', `${server}: ${why}; the token was not sent`, {
-      hint: `The certificate has the fingerprint ${shown}. If \`pvenode cert info\` on that host says the same, set \`proxmox.fingerprint\` to that value, or set \`proxmox.ca\` to the host's CA.`,
+      hint: `The certificate has the fingerprint ${shown}. If \`pvenode cert info\` on that host shows the same, set \`proxmox.fingerprint\` to that value, or set \`proxmox.ca\` to the host's CA.`,
     });
   const socket = await (dialer.proxies?.connect(address, signal) ?? connectDirectly(address, signal));
   const fingerprint = trust.kind === 'fingerprint' ? trust.sha256 : undefined;

@@ -53,8 +53,8 @@ function problemOf(
   storage: Storage | undefined,
   content: string,
 ): { readonly why: string; readonly cure?: string } | undefined {
-  if (storage === undefined) return { why: 'is not there, or the token may not see it, and it is needed for' };
+  if (storage === undefined) return { why: 'is missing or hidden from the token, but is needed for' };
   if (!storage.content.includes(content))
     return { why: 'does not accept', cure: [...storage.content.filter((known) => known !== ''), content].join(',') };
-  return storage.isActive ? undefined : { why: 'is not active, and it is needed for' };
+  return storage.isActive ? undefined : { why: 'is not active, but is needed for' };
 }

@@ -32,7 +32,7 @@ export async function followTask(following: TaskWait, task: TaskId, signal: Abor
   } catch (reason) {
     signal.throwIfAborted();
     if (!deadline.signal.aborted) throw reason;
-    throw new IchorError('deadline', `Proxmox: ${what} has not ended after ${Math.round(deadlineMs / 60_000)} min`, {
+    throw new IchorError('deadline', `Proxmox: ${what} has not finished after ${Math.round(deadlineMs / 60_000)} min`, {
       cause: reason,
       hint: 'The task continues in Proxmox; run the same command again to wait for it.',
     });

@@ -72,7 +72,7 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
     reading = await readPlanned(work, planned);
     const locked = retryIfLocked(reading);
     if (locked !== undefined) return locked;
-    work.report(`VM ${work.vmid} gets a new system disk`);
+    work.report(`creating a new system disk for VM ${work.vmid}`);
     // Detach CSI volumes, so that Talos cannot select one as its install disk. The CSI driver reattaches them when pods need them.
     const detached = reading.machine.disks.filter(isCsiVolume).map(({ key }) => key);
     await update(work, reading, { set: newSystemDiskOptions(work, reading, source), delete: detached });
