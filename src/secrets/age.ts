@@ -41,15 +41,15 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
   const age = await import('age-encryption');
   const encrypter = new age.Encrypter();
   if (recipients.length === 0)
-    throw new IchorError('invalid-input', 'nobody to encrypt for', {
-      hint: 'Name at least one age recipient (age1…).',
+    throw new IchorError('invalid-input', 'no recipients to encrypt for', {
+      hint: 'Specify at least one age recipient (age1…).',
     });
   for (const recipient of recipients) {
     try {
       encrypter.addRecipient(recipient);
     } catch (cause) {
       // The user may have given the identity by mistake: only text that looks public is quoted.
-      const shown = /^(?:age1|ssh-)/.test(recipient) ? `"${recipient}"` : 'a text that does not begin with age1';
+      const shown = /^(?:age1|ssh-)/.test(recipient) ? `"${recipient}"` : 'a value that does not begin with age1';
       throw new IchorError('invalid-input', `${shown} is not a supported age recipient`, {
         hint: 'Recipients begin with age1; SSH keys and plugins are not supported.',
         cause,
@@ -91,12 +91,12 @@ export async function* decryptAgeStream(
     // The source has failed, not the decryption.
     if (cause instanceof IchorError) throw cause;
     if (messageOf(cause).includes('no identity matched'))
-      throw new IchorError('secret-unavailable', `${file} is encrypted, and no age key that was found opens it`, {
+      throw new IchorError('secret-unavailable', `${file} is encrypted, and no available age key decrypts it`, {
         hint: `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with its key.`,
       });
     throw new IchorError('invalid-input', `${file} cannot be decrypted: ${messageOf(cause)}`, {
       cause,
-      hint: 'The file is cut off, damaged, or in text armor. Use another copy, or try `age --decrypt`.',
+      hint: 'The file is truncated, damaged, or ASCII-armored. Use another copy, or try `age --decrypt`.',
     });
   }
 }

@@ -72,7 +72,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
   }
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = secrets;
   if ((secretbox === undefined) === (aescbc === undefined)) {
-    const which = secretbox === undefined ? 'neither of them is there' : 'both are there';
+    const which = secretbox === undefined ? 'neither is set' : 'both are set';
     error(
       'secrets',
       'bundle-encryption-secret',
@@ -97,7 +97,7 @@ export function assertValidServiceAccountKey(bundle: SecretsBundle, file: string
   const [problem] = checkServiceAccount(bundle);
   if (problem === undefined) return;
   throw new IchorError('invalid-input', `${file}: ${problem.path}: ${problem.message}`, {
-    hint: 'Take the key from a backup, or from the config of a control plane: `ichor secrets import`. A running cluster signs its tokens with this key.',
+    hint: 'Restore the key from a backup, or from the config of a control plane: `ichor secrets import`. A running cluster signs its tokens with this key.',
   });
 }
 
@@ -120,14 +120,14 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
       problems.push({
         ...byRule('bundle-authority'),
         path: `${path}.crt`,
-        message: 'is not the certificate of an authority',
+        message: 'is not a CA certificate',
       });
     }
     if (!keyMatchesCertificate(decodePem(pair.key), certificate)) {
       problems.push({
         ...byRule('bundle-key'),
         path: `${path}.key`,
-        message: 'does not belong to the certificate beside it',
+        message: 'does not match its certificate',
         hint: 'Restore the key and the certificate from the same backup; nodes would refuse everything signed with this key.',
       });
     }
@@ -144,7 +144,7 @@ function checkLifetime(
 ): Problem[] {
   const day = (date: Date): string => date.toISOString().slice(0, 10);
   if (facts.notAfter.getTime() <= now.getTime()) {
-    const hint = 'Rotate this authority; until then nothing that it signed is trusted.';
+    const hint = 'Rotate this CA; until then nothing that it signed is trusted.';
     return [{ ...byRule('bundle-expired'), path, message: `expired on ${day(facts.notAfter)}`, hint }];
   }
   if (facts.notBefore.getTime() > now.getTime()) {

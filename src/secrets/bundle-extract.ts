@@ -91,7 +91,7 @@ export function bundleFromTerraform(text: string, file: string): SecretsBundle {
   const secrets = findMachineSecrets(value);
   if (secrets === undefined) {
     throw new IchorError('invalid-input', `${file} holds no machine_secrets of the Talos provider`, {
-      hint: 'Give the output of: terraform show -json, or terraform output -json of machine_secrets.',
+      hint: 'Pass the output of: terraform show -json, or terraform output -json of machine_secrets.',
     });
   }
   const renamed = (from: unknown, names: Readonly<Record<string, string>>): Readonly<Record<string, unknown>> =>
@@ -140,7 +140,7 @@ function readDocuments(text: string, file: string): readonly Document[] {
   const documents: Document[] = [];
   for (const document of parseAllDocuments(text)) {
     if (!('toJS' in document)) continue;
-    if (document.errors.length > 0) throw new IchorError('invalid-input', `${file} is not YAML that can be read here`);
+    if (document.errors.length > 0) throw new IchorError('invalid-input', `${file} cannot be parsed as YAML`);
     const value: unknown = document.toJS();
     if (!isRecord(value)) continue;
     // `talosctl get machineconfig -o yaml` wraps the config as text in a resource.
@@ -260,7 +260,7 @@ function explain(file: string, machineType: string | undefined, text: string): s
     return `${file} is a worker. A worker has the tokens and CA certificates, but the private keys are on control planes only. Use a control plane, its config, or a backup of the bundle.`;
   }
   if (/\*{6}/.test(text)) {
-    return `${file} was written with its secrets starred out. Read the config with a certificate of the role os:admin.`;
+    return `${file} was written with its secrets redacted. Read the config with a certificate of the role os:admin.`;
   }
   if (machineType === undefined) return `${file} has no machine.type: it is only a partial config.`;
   return `${file} is the config of a ${machineType} machine, but lacks some secrets of the bundle. Get those secrets from another control plane or a backup.`;

@@ -169,7 +169,7 @@ describe('a bundle that is loaded', () => {
 
     expect(loaded?.warnings).toHaveLength(5);
     expect(loaded?.warnings).toContainEqual(expect.stringContaining('certs.os.crt: expired on 2035-'));
-    await expect(loadBundle(ending)).rejects.toThrow('certs.etcd.key: does not belong to the certificate beside it');
+    await expect(loadBundle(ending)).rejects.toThrow('certs.etcd.key: does not match its certificate');
   });
 
   test('without its key says so, and without a file says what to do', async () => {

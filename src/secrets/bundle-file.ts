@@ -87,7 +87,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(text)) {
     const plain = await decryptAge(new TextEncoder().encode(text), (await options.identities()).keys);
     if (plain === undefined)
-      throw new IchorError('secret-unavailable', `no key to open ${path}`, {
+      throw new IchorError('secret-unavailable', `no key to decrypt ${path}`, {
         hint: 'Set SOPS_AGE_KEY_FILE to the file with the identity.',
       });
     return {
@@ -168,13 +168,9 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
 }
 
 function existsAlready(path: string): IchorError {
-  return new IchorError(
-    'refused',
-    `${path} exists already; a new bundle in its place would cut off the cluster that it belongs to`,
-    {
-      hint: 'Use the existing bundle, or give another path. If that bundle is no longer needed, remove it by hand.',
-    },
-  );
+  return new IchorError('refused', `${path} already exists; replacing it would lock you out of its cluster`, {
+    hint: 'Use the existing bundle, or choose another path. If that bundle is no longer needed, remove it by hand.',
+  });
 }
 
 /** As `loadBundle`, but a missing file is an error. */
@@ -209,9 +205,9 @@ async function encryptionFor(
     if (/\.sops\.[^.]+$/.test(basename(path))) {
       throw new IchorError(
         'refused',
-        `${path} has the name of an encrypted file; nothing in the clear is written there`,
+        `${path} is named like an encrypted file, so Ichor will not write plaintext to it`,
         {
-          hint: 'Give recipients (--age), or a name without .sops for a file in the clear.',
+          hint: 'Pass recipients with --age, or use a name without .sops for a plaintext file.',
         },
       );
     }
@@ -223,9 +219,9 @@ async function encryptionFor(
   if (rule !== undefined) return rule;
   throw new IchorError(
     'secret-unavailable',
-    `there is nobody to encrypt ${path} for: no recipient was given, and no .sops.yaml is in its folder or above`,
+    `${path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Give a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear.',
+      hint: 'Pass a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear.',
     },
   );
 }

@@ -74,7 +74,7 @@ function retiredKey(name: string, entry: unknown, file: string): RetiredKey {
     if (secret !== undefined) return { provider, name, secret, ...optional('until', textAt(entry, 'until')) };
   }
   throw new IchorError('invalid-input', `${file}: ichor.retired.${name} holds no key`, {
-    hint: 'Take the last good version of the file from Git.',
+    hint: 'Restore the last good version of the file from Git.',
   });
 }
 

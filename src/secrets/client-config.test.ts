@@ -148,7 +148,7 @@ contexts:
     expect(talosconfigPath({ HOME: '/h', TALOSCONFIG: '/t', TALOS_HOME: '/x' })).toBe('/t');
     expect(talosconfigPath({ HOME: '/h', TALOS_HOME: '/x' })).toBe('/x/config');
     expect(talosconfigPath({ HOME: '/h' })).toBe('/h/.talos/config');
-    expect(() => talosconfigPath({})).toThrow('no home directory');
+    expect(() => talosconfigPath({})).toThrow('home directory is unknown');
   });
 });
 

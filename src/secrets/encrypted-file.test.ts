@@ -45,7 +45,7 @@ describe('a file', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(new TextDecoder().decode(await decryptFile(path, keysOf(bob)))).toBe(text);
     await expect(decryptFile(path, keysOf(alice))).rejects.toMatchObject({ code: 'secret-unavailable' });
-    await expect(encryptFile({ path, recipients: [alice.recipient], ...at })).rejects.toThrow('encrypted already');
+    await expect(encryptFile({ path, recipients: [alice.recipient], ...at })).rejects.toThrow('already encrypted');
   });
 
   test('binary content stays binary', async () => {

@@ -47,7 +47,7 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
   const content = readBytes(path);
   const text = textOf(content);
   if (isAgeFile(content) || (text !== undefined && isSopsText(text))) {
-    throw new IchorError('invalid-input', `${path} is encrypted already`, {
+    throw new IchorError('invalid-input', `${path} is already encrypted`, {
       hint: 'Change its recipients or rotate its key instead.',
     });
   }
@@ -88,7 +88,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
     const { keys, looked } = await identities();
     const plain = await decryptAge(content, keys);
     if (plain !== undefined) return plain;
-    throw new IchorError('secret-unavailable', `no key to open ${path}`, {
+    throw new IchorError('secret-unavailable', `no key to decrypt ${path}`, {
       hint: `Looked in: ${looked.join('; ') || 'nowhere'}.`,
     });
   }
@@ -172,9 +172,9 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
   if (rule !== undefined) return rule;
   throw new IchorError(
     'secret-unavailable',
-    `there is nobody to encrypt ${options.path} for: no recipient was given, and no .sops.yaml is in its folder or above`,
+    `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Give a public key with --age age1…, or write a .sops.yaml.',
+      hint: 'Pass a public key with --age age1…, or write a .sops.yaml.',
     },
   );
 }

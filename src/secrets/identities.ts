@@ -104,7 +104,7 @@ function parseIdentities(text: string): {
   readonly others: readonly string[];
 } {
   if (/^\s*-----BEGIN AGE/.test(text) || text.startsWith('age-encryption.org/'))
-    return { keys: [], others: ['a key under a passphrase, which only sops can use'] };
+    return { keys: [], others: ['a passphrase-protected key, which only sops can use'] };
   if (/^\s*-----BEGIN /.test(text)) return { keys: [], others: ['an SSH or PEM key, which only sops can use'] };
   const lines = text.split('\n').filter((line) => !line.trimStart().startsWith('#'));
   const words = lines.flatMap((line) => line.split(/\s+/)).filter((word) => word !== '');

@@ -98,7 +98,7 @@ export function mergeKubeconfig(
   const document = openForMerge(existing, options.file);
   if (isMap(document.get('contexts', true)))
     throw new IchorError('invalid-input', `${options.file} is not a kubeconfig: it looks like a talosconfig`, {
-      hint: 'Name another file with --to. To update this file, run `ichor talosconfig`.',
+      hint: 'Choose another file with --to. To update this file, run `ichor talosconfig`.',
     });
   const lists = {
     clusters: listOf(document, 'clusters'),

@@ -10,7 +10,7 @@ export function openForMerge(text: string | undefined, file: string): Document.P
     if (isMap(document.contents)) return document;
     if (document.contents !== null)
       throw new IchorError('invalid-input', `${file} is not a map of settings`, {
-        hint: 'Give another path, or move this file away.',
+        hint: 'Choose another path, or move this file away.',
       });
   }
   return parseDocument('{}');

@@ -29,7 +29,7 @@ export function replacePrivateFile(path: string, content: string | Uint8Array): 
 
 /** Creates the user's config folder with mode 0700 if it is missing. */
 export function ensurePrivateFolder(path: string): Promise<void> {
-  return makeFolder(path, { mode: 0o700, hint: 'Name another file with --to, or print the config with --print.' });
+  return makeFolder(path, { mode: 0o700, hint: 'Choose another file with --to, or print the config with --print.' });
 }
 
 /** Whether others than the owner may read the file; undefined where the system has no such permissions. */

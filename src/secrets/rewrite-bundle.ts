@@ -57,7 +57,7 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
     'refused',
     `${path} takes its secrets from ${isOfVals ? 'vals' : 'the environment'}, where Ichor cannot store new ones`,
     {
-      hint: 'Nothing was changed. Write an encrypted bundle with `ichor secrets import`, and name it under `secrets:`.',
+      hint: 'Nothing was changed. Create an encrypted bundle with `ichor secrets import`, and set `secrets:` to its path.',
     },
   );
 }

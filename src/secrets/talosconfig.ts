@@ -108,7 +108,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
   const present: unknown = document.toJS()?.contexts ?? {};
   if (Array.isArray(present))
     throw new IchorError('invalid-input', `${options.file} is not a talosconfig: it looks like a kubeconfig`, {
-      hint: 'Name another file with --to. To update this file, run `ichor kubeconfig`.',
+      hint: 'Choose another file with --to. To update this file, run `ichor kubeconfig`.',
     });
   const known = (name: string): unknown => (isRecord(present) ? present[name] : undefined);
   const { name, change } = chooseContextName(options, (candidate) => authorityState(known(candidate), context.ca));
@@ -149,7 +149,7 @@ export function talosconfigPath(env: Readonly<Record<string, string | undefined>
 export function requireHome(env: Readonly<Record<string, string | undefined>>): string {
   const home = env['HOME'] ?? env['USERPROFILE'];
   if (home !== undefined && home !== '') return home;
-  throw new IchorError('invalid-input', 'there is no home directory to find the file in (HOME is not set)', {
+  throw new IchorError('invalid-input', 'the home directory is unknown (HOME is not set)', {
     hint: 'Set HOME, or pass the path with a flag.',
   });
 }
@@ -175,9 +175,9 @@ export function chooseContextName(
   }
   throw new IchorError(
     'refused',
-    `${options.file} has "${name}" already, and it belongs to another cluster: its authority is not this cluster's`,
+    `${options.file} already has "${name}", which belongs to another cluster: its CA is not this cluster's`,
     {
-      hint: 'If the CA was rotated, or that cluster is gone, run the command again with --replace: Ichor tries both credentials first. Otherwise name another file with --to, or rename one of the two contexts.',
+      hint: 'If the CA was rotated, or that cluster is gone, run the command again with --replace: Ichor tries both credentials first. Otherwise choose another file with --to, or rename one of the two contexts.',
     },
   );
 }

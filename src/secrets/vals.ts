@@ -15,9 +15,13 @@ export async function withValsValues(text: string, path: string, run: RunSecretC
   const document = readYamlDocument(text);
   if (document.errors.length > 0) return text;
   if (run === undefined)
-    throw new IchorError('secret-unavailable', `${path} takes its secrets from vals, which may not run here`, {
-      hint: 'Use an encrypted bundle, or start `ichor watch` with --allow-exec.',
-    });
+    throw new IchorError(
+      'secret-unavailable',
+      `${path} takes its secrets from vals, which is not allowed to run here`,
+      {
+        hint: 'Use an encrypted bundle, or start `ichor watch` with --allow-exec.',
+      },
+    );
   const references: { value: unknown }[] = [];
   visit(document, { Scalar: (_, scalar) => void (String(scalar.value).startsWith('ref+') && references.push(scalar)) });
   for (const scalar of references) {
@@ -26,7 +30,7 @@ export async function withValsValues(text: string, path: string, run: RunSecretC
     if (value.trim() === '')
       throw new IchorError(
         'secret-unavailable',
-        `${path}: vals gave no value for ${String(scalar.value).split('?')[0]}`,
+        `${path}: vals returned no value for ${String(scalar.value).split('?')[0]}`,
         {
           hint: 'Install vals and sign in to the secret store. `vals get REFERENCE` shows the reason.',
         },

@@ -24,7 +24,7 @@ export function readYaml(text: string, file: string): YamlSource {
     }
     throw new IchorError(
       'invalid-input',
-      `${file} is not YAML that can be read here: ${first.code.toLowerCase().replaceAll('_', ' ')}`,
+      `${file} cannot be parsed as YAML: ${first.code.toLowerCase().replaceAll('_', ' ')}`,
       {
         where: { file, line, column: col },
         hint:

@@ -52,7 +52,7 @@ test('a backup is private and encrypted, and verifies without a cluster file, al
   }
   expect(statSync(world.path(location)).mode & 0o777).toBe(0o600);
   const keyless = await runInProcess(['backup', 'verify', location], world.path());
-  expect(keyless).toMatchObject({ code: 1, stderr: expect.stringContaining('no age key that was found opens it') });
+  expect(keyless).toMatchObject({ code: 1, stderr: expect.stringContaining('no available age key decrypts it') });
 });
 
 test.each([

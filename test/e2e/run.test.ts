@@ -63,7 +63,7 @@ describe('a run of one control plane', () => {
       ],
       [
         ['apply', '--yes', ...world()],
-        ['nobody to encrypt', '--age'],
+        ['no recipient was given', '--age'],
       ],
     ];
     for (const [args, texts] of cases) {

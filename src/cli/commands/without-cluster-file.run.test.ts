@@ -89,7 +89,7 @@ describe('the commands without a cluster file', () => {
     const second = await folder.run(['talosconfig', '--file', 'second.yaml']);
 
     expect(second.code).toBe(4);
-    expect(second.stderr).toMatch(/has "home" already, and it belongs to another cluster/);
+    expect(second.stderr).toMatch(/already has "home", which belongs to another cluster/);
     expect(readFileSync(folder.path('.talos', 'config'), 'utf8')).toBe(before);
   });
 

@@ -48,7 +48,7 @@ function creationRuleFor(text: string, config: string, path: string): CreationRu
     const where = positionOf(source, ['creation_rules', index]);
     const recipients = recipientsOf(rule);
     if (recipients.length === 0) {
-      throw new IchorError('invalid-input', `${config}: the rule for ${local} names no age recipient`, {
+      throw new IchorError('invalid-input', `${config}: the rule for ${local} has no age recipient`, {
         where,
         hint: 'Add `age: age1…`; other kinds of keys are not supported here.',
       });
@@ -89,10 +89,12 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       ruleOf(rule, config);
       const recipients = recipientsOf(rule);
       if (recipients.some((recipient) => recipient.startsWith('AGE-SECRET-KEY-')))
-        return [finding('error', 'it names a secret key', 'Generate a new key, and list only its public key (age1…).')];
+        return [
+          finding('error', 'it contains a private key', 'Generate a new key, and list only its public key (age1…).'),
+        ];
       return recipients.length > 0
         ? []
-        : [finding('warning', 'it names no age recipient; Ichor cannot encrypt files for it')];
+        : [finding('warning', 'it has no age recipient; Ichor cannot encrypt files for it')];
     } catch (reason) {
       return [finding('error', messageOf(reason))];
     }

@@ -13,8 +13,8 @@ export async function wrapKey(
 ): Promise<AgeEntry[]> {
   const wanted = [...new Set(recipients)];
   if (wanted.length === 0 && !mayBeEmpty) {
-    throw new IchorError('invalid-input', 'nobody to encrypt for', {
-      hint: 'Name at least one age recipient (age1…), or write a .sops.yaml.',
+    throw new IchorError('invalid-input', 'no recipients to encrypt for', {
+      hint: 'Specify at least one age recipient (age1…), or write a .sops.yaml.',
     });
   }
   const entries: AgeEntry[] = [];
@@ -40,8 +40,8 @@ export async function unwrapKey(metadata: SopsMetadata, file: string, identities
   ];
   const need =
     metadata.keyGroups === undefined
-      ? `no key to open ${file}`
-      : `${file} opens with keys of ${threshold} of its ${groups.length} key groups, but keys were found for only ${parts.length}`;
+      ? `no key to decrypt ${file}`
+      : `${file} needs keys from ${threshold} of its ${groups.length} key groups, but keys were found for only ${parts.length}`;
   throw new IchorError('secret-unavailable', `${need}; it is encrypted for ${fitting.join(', ')}`, {
     hint: `Looked in: ${identities.looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with the private key of one of these recipients.`,
   });

@@ -88,7 +88,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
   if (isTaken || parent.isFlow) {
     throw new IchorError(
       'invalid-input',
-      `${file}: ${path.join('.')} cannot be added: there is a list, a map or a value in braces`,
+      `${file}: ${path.join('.')} cannot be added: a list, a map or a flow-style value is in the way`,
       {
         hint: 'Change the file with an editor: ichor secrets decrypt, then encrypt.',
       },

@@ -126,7 +126,7 @@ describe('encrypting', () => {
   });
 
   test.each([
-    ['encrypted already', (text: string) => encryptSops(text, { recipients: [alice.recipient] }, context)],
+    ['already encrypted', (text: string) => encryptSops(text, { recipients: [alice.recipient] }, context)],
     ['nobody', () => encryptSops(SAMPLE, { recipients: [] }, context)],
   ])('refuses: %s', async (_, again) => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);

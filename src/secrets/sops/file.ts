@@ -51,7 +51,7 @@ export function isSopsText(text: string): boolean {
 export async function encryptSops(text: string, encryption: SopsEncryption, context: SopsContext): Promise<string> {
   const document = readSopsDocument(text, context.file);
   if (document.metadata !== undefined) {
-    throw new IchorError('invalid-input', `${context.file} is encrypted already`, {
+    throw new IchorError('invalid-input', `${context.file} is already encrypted`, {
       hint: 'Use the recipients or rotate operations to change its keys.',
     });
   }
@@ -123,7 +123,7 @@ async function openDocuments(
   const values = opened.flatMap((one) => one.values);
   if (mac === undefined || !isSameText(mac.text, macOf(values.filter(isValue), metadata.macOnlyEncrypted))) {
     throw new IchorError('invalid-input', `${file} was changed after it was encrypted: its MAC does not match`, {
-      hint: 'Take the last good version from Git. Values of such a file are not used.',
+      hint: 'Restore the last good version from Git. Ichor does not use values from a modified file.',
     });
   }
   return opened;
@@ -270,7 +270,7 @@ export function requireMatcher(rule: EncryptionRule, file: string): (path: reado
   if (matcher !== undefined) return matcher;
   throw new IchorError(
     'invalid-input',
-    `${file}: ${rule.key} is a rule over comments, which Ichor can read but not write`,
+    `${file}: ${rule.key} is a comment-based rule, which Ichor can read but not write`,
     {
       hint: 'Use encrypted_regex or unencrypted_regex, or change the file with sops itself.',
     },
