@@ -77,7 +77,7 @@ function withinLimit(node: string, line: readonly string[]): readonly string[] {
   throw new IchorError(
     'invalid-input',
     `the kernel command line of ${node} has ${length} characters, but the limit is ${LONGEST_COMMAND_LINE}`,
-    { hint: 'Leave arguments out, or put the static network into the config instead of META.' },
+    { hint: 'Remove some arguments, or put the static network into the config instead of META.' },
   );
 }
 
@@ -120,7 +120,7 @@ function computedArgs(
   if (schematic === undefined)
     throw new IchorError(
       'invalid-input',
-      `the image of ${node.name} is named by its schematic id, so only the factory knows its kernel arguments`,
+      `the image of ${node.name} is specified by its schematic id, so only the factory knows its kernel arguments`,
       { hint: 'Add --download, which asks the factory.' },
     );
   return commandLine({ talos, platform, arch, medium: 'pxe', secureboot, extra: kernelArgs });

@@ -106,7 +106,7 @@ describe('an image', () => {
     const { url, failure } = await serve(image.length + 1);
 
     await expect(fetch(url).then((answer) => answer.arrayBuffer())).rejects.toThrow(/terminated|fetch failed/);
-    expect(await failure).toMatchObject([{ message: `${path} has become shorter` }]);
+    expect(await failure).toMatchObject([{ message: `${path} was truncated` }]);
   });
 
   test.each([

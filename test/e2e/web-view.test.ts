@@ -250,7 +250,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
         await journal.append('home', { v: 1, runId: 'netboot-machines', seq, ...record });
       }
 
-    await see('it has iPXE, which does not ask for its script');
+    await see('it has loaded iPXE, but has not requested its boot script');
     await see('runs from its disk');
     expect(await page.locator('.track i').count()).toBe(11);
     await inspect('boots');

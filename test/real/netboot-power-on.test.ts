@@ -116,7 +116,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     await server.waitFor('"kind":"installed","node":"w-1"');
     const [served = ''] = events('served', 'w-1');
     expect(claim(lan.bootServer, served)).toContain('authorization_pending');
-    await server.waitFor('w-1 is installed already');
+    await server.waitFor('w-1 is already installed');
 
     await simulator.command({ machine: 'controlplane1', power: 'off' });
     await simulator.command({ machine: 'controlplane1', power: 'on' });

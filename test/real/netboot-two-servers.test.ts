@@ -89,7 +89,7 @@ describe.skipIf(reason !== undefined)('two boot servers with the same file', () 
     expect(claim(address, served)).toContain('authorization_pending');
     await other.waitFor('"kind":"installed"');
     expect(claim(address, served)).toContain('authorization_pending');
-    await other.waitFor('cp-1 is installed already');
+    await other.waitFor('cp-1 is already installed');
 
     const [before, after] = [first, other].map((server) => {
       const { gives, node, why } = JSON.parse(eventsOf(server, 'script')[0] ?? '{}');

@@ -74,7 +74,7 @@ it.skipIf(reason !== undefined)(
     const wipes = server
       .output()
       .split('\n')
-      .filter((line) => line.includes('"kind":"script"') && line.includes('installed again'));
+      .filter((line) => line.includes('"kind":"script"') && line.includes('will be reinstalled'));
     expect(wipes.map((line) => JSON.parse(line).node)).toEqual(['w-1', 'w-1']);
   },
 );

@@ -62,7 +62,7 @@ it('a machine without a MAC is in the matchbox groups, and missing by name in th
   expect(stderr).toContain('groups/old.json already exists and selects the same machine as groups/w-1.json');
   expect(JSON.parse(read('matchbox', 'groups', 'w-1.json')).selector).toEqual({ serial: 'SN-1' });
   for (const file of readdirSync(join(folder, 'matchbox', 'dhcp')))
-    expect(read('matchbox', 'dhcp', file)).toContain('w-1 is missing here');
+    expect(read('matchbox', 'dhcp', file)).toContain('w-1 is omitted');
 });
 
 // @proves S1-37 S1-39

@@ -84,7 +84,7 @@ describe('a machine is known', () => {
 
     expect(createBootDirectory(NODES, 'cluster.yaml').find(mixed)).toEqual({
       kind: 'unknown',
-      why: 'it has cards of cp-1 and of safe',
+      why: 'it has NICs of both cp-1 and safe',
     });
   });
 
@@ -93,7 +93,7 @@ describe('a machine is known', () => {
 
     expect(createBootDirectory(NODES, 'cluster.yaml').find(moved)).toEqual({
       kind: 'unknown',
-      why: 'it would be cp-1, but its serial number is SN-9, and the cluster file says SN-1',
+      why: 'it matches cp-1, but its serial number is SN-9, and the cluster file says SN-1',
     });
   });
 });
@@ -187,7 +187,7 @@ describe('the desk', () => {
     const byOtherCard = () => served.scriptFor({ mac: '02:00:00:00:00:01', otherMacs: [mac] });
 
     expect(byOtherCard().text).toContain('kernel /assets/k');
-    expect(served.scriptFor({ mac })).toMatchObject({ gives: 'hold', why: 'the image of cp-1 is not here yet' });
+    expect(served.scriptFor({ mac })).toMatchObject({ gives: 'hold', why: 'the image of cp-1 is not downloaded yet' });
     wiped.add('cp-1');
     expect(byOtherCard().gives).toBe('hold');
     fetched = target('cp-1');
@@ -206,7 +206,7 @@ describe('the desk', () => {
 
     expect(bare.planFor(client())).toEqual({
       kind: 'ignore',
-      why: 'it is cp-1, but iPXE for UEFI (snponly.efi) is not here',
+      why: 'it is cp-1, but iPXE for UEFI (snponly.efi) is missing',
     });
     expect(bare.planFor(client({ ipxe: { hasHttp: true } }))).toMatchObject({ kind: 'script' });
   });

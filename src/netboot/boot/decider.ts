@@ -82,7 +82,7 @@ export function createBootDecider(parts: BootDeciderOptions): BootDecider {
       if (client.ipxe === undefined && !parts.hasFile(client.firmware.file))
         return {
           kind: 'ignore',
-          why: `${why}, but iPXE for ${client.firmware.title} (${client.firmware.file}) is not here`,
+          why: `${why}, but iPXE for ${client.firmware.title} (${client.firmware.file}) is missing`,
         };
       return { kind: 'script', why };
     },
@@ -102,7 +102,7 @@ export function createBootDecider(parts: BootDeciderOptions): BootDecider {
       // A router or a USB stick sent this unknown machine here.
       if (parts.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
       if (parts.now() - heldSince(machine) >= HOLD_MS)
-        return { gives: 'disk', why: `${why}, and has waited long enough`, text: diskScript(why) };
+        return { gives: 'disk', why: `${why}, and the wait has timed out`, text: diskScript(why) };
       return { gives: 'hold', why, text: holdScript(why, parts.server) };
     },
     leadScript: (isOffline = false) => (isOffline ? offlineLead : lead),
@@ -112,7 +112,7 @@ export function createBootDecider(parts: BootDeciderOptions): BootDecider {
 function orderFor(parts: BootDeciderOptions, node: BootNode): BootInstruction {
   const { name, target, isPersistent = false } = node;
   const disk = parts.diskOf(name);
-  if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be installed again` };
+  if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be reinstalled` };
   if (disk === 'from-network')
     return { gives: 'talos', target, args: parts.configArguments(name), why: `it is ${name}` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
@@ -134,7 +134,7 @@ function resolveDeferredImage(
     return order;
   const target = parts.deferredTarget(node);
   return target === undefined
-    ? { gives: 'hold', why: `the image of ${node.name} is not here yet` }
+    ? { gives: 'hold', why: `the image of ${node.name} is not downloaded yet` }
     : { ...order, target };
 }
 

@@ -42,7 +42,7 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
     find({ mac, otherMacs = [], uuid, serial }) {
       const own = byMac.get(lower(mac)) ?? byUuid.get(lower(uuid)) ?? bySerial.get(serial ?? '');
       const [node, rival] = own === undefined ? new Set(otherMacs.flatMap((one) => byMac.get(one) ?? [])) : [own];
-      if (rival !== undefined) return { kind: 'unknown', why: `it has cards of ${node?.name} and of ${rival.name}` };
+      if (rival !== undefined) return { kind: 'unknown', why: `it has NICs of both ${node?.name} and ${rival.name}` };
       if (node === undefined) return { kind: 'unknown', why: `it is not in ${file}` };
       const doubt = contradiction(node, { uuid, serial });
       return doubt === undefined ? { kind: 'node', node } : { kind: 'unknown', why: doubt };
@@ -56,9 +56,9 @@ function contradiction(
   { uuid, serial }: { readonly uuid: string | undefined; readonly serial: string | undefined },
 ): string | undefined {
   if (uuid !== undefined && node.uuid !== undefined && lower(uuid) !== lower(node.uuid))
-    return `it would be ${name}, but its UUID is ${uuid}, and the cluster file says ${node.uuid}`;
+    return `it matches ${name}, but its UUID is ${uuid}, and the cluster file says ${node.uuid}`;
   if (serial !== undefined && node.serial !== undefined && serial !== node.serial)
-    return `it would be ${name}, but its serial number is ${serial}, and the cluster file says ${node.serial}`;
+    return `it matches ${name}, but its serial number is ${serial}, and the cluster file says ${node.serial}`;
   return undefined;
 }
 

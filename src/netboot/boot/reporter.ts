@@ -56,7 +56,7 @@ export class Reporter {
     if (node === undefined || !this.#shouldReport(`${node} ${protocol} over IPv6`)) return;
     this.#report({
       kind: 'problem',
-      why: `${node} tries its boot entry "${protocol} over IPv6", which is not answered and waits up to a minute. In its firmware setup, switch off "IPv6 ${protocol} Support" (often under Network Stack), or move that entry behind the disk.`,
+      why: `${node} tries its boot entry "${protocol} over IPv6", which gets no answer and delays the boot by up to a minute. In its firmware setup, switch off "IPv6 ${protocol} Support" (often under Network Stack), or move that entry after the disk.`,
     });
   }
 

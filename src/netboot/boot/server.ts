@@ -173,7 +173,7 @@ async function listenHttp(
     listener.close();
     throw new IchorError(
       'invalid-input',
-      `the socket for HTTP has port ${opened.port}, and machines are sent to ${port}`,
+      `the HTTP socket listens on port ${opened.port}, but machines are sent to ${port}`,
       {
         hint: `Start the boot server with --listen ${server.address}:${opened.port}.`,
       },

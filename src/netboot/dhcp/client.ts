@@ -37,7 +37,7 @@ export function readBootClient(message: DhcpMessage): ClientReading {
   // Read the architecture from its own option: after a chain load, iPXE's vendor class is just `PXEClient`.
   const type = options.get(OPTION.architecture);
   if (type === undefined || type.length < 2)
-    return { kind: 'foreign', mac, why: 'it does not say what firmware it is' };
+    return { kind: 'foreign', mac, why: 'it does not report its firmware type' };
   const number = ((type[0] ?? 0) << 8) | (type[1] ?? 0);
   const firmware = firmwareOf(number);
   if (firmware === undefined)

@@ -208,7 +208,7 @@ class DhcpCore implements DhcpServer {
     this.#secondServers.set(other, true, now);
     tell({
       kind: 'problem',
-      why: `the DHCP server ${other} gives out addresses too, so that two machines may get the same one. Switch that DHCP server off, or start this server without --addresses.`,
+      why: `the DHCP server ${other} also assigns addresses, so two machines may get the same one. Switch that DHCP server off, or start this server without --addresses.`,
     });
   }
 

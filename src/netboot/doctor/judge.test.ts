@@ -94,7 +94,7 @@ describe('what keeps machines from a boot server', () => {
 
   // @proves S4-51
   it.each<[string, Partial<NetbootEvidence>, string, string | undefined]>([
-    ['no DHCP server', { offers: [] }, 'No DHCP server gives out addresses', 'PXE-1'],
+    ['no DHCP server', { offers: [] }, 'No DHCP server assigns addresses', 'PXE-1'],
     [
       'another boot server',
       { offers: [{ address: '10.0.4.1', givesAddresses: true, bootFile: 'pxelinux.0' }] },
@@ -110,7 +110,7 @@ describe('what keeps machines from a boot server', () => {
     [
       'a port that is taken',
       { server: 'none', taken: [{ name: 'UDP port 69', owner: 'dnsmasq (812)', isShared: false }] },
-      'UDP port 69 is taken by dnsmasq (812)',
+      'UDP port 69 is in use by dnsmasq (812)',
       undefined,
     ],
     [
@@ -121,7 +121,7 @@ describe('what keeps machines from a boot server', () => {
     ],
     ['no DHCP server beside a container', { isContained: true, offers: [] }, 'No DHCP server', 'PXE-1'],
     ['no boot server', { server: 'none' }, 'No boot server runs', undefined],
-    ['what the server says itself', { problems: ['cluster.yaml is served as it was'] }, 'as it was', undefined],
+    ['what the server says itself', { problems: ['cluster.yaml was not reloaded'] }, 'not reloaded', undefined],
     [
       'a DHCP server beside ours',
       { offers: ['10.0.4.1', '10.0.4.2'].map((address) => ({ address, givesAddresses: true })) },

@@ -94,7 +94,7 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
   const blocked = taken.filter(({ isShared }) => !isShared);
   const checks = blocked.map(({ name, owner }): NetbootCheck => ({
     state: 'wrong',
-    message: `${name} is taken${owner === undefined ? '' : ` by ${owner}`}: no boot server can start here`,
+    message: `${name} is in use${owner === undefined ? '' : ` by ${owner}`}: no boot server can start here`,
     hint: 'Stop that program, or serve from another computer. To change the HTTP port, use `--listen IP:PORT`.',
   }));
   if (checks.length > 0) return checks;
@@ -148,7 +148,7 @@ function judgeAddresses(
       {
         state: 'wrong',
         message: `${message}: two machines may get the same one`,
-        hint: 'Switch one of the DHCP servers off. `ichor serve netboot` gives out addresses only with --addresses.',
+        hint: 'Switch one of the DHCP servers off. `ichor serve netboot` assigns addresses only with --addresses.',
       },
     ];
   if (giving.length > 0) return [{ state: 'right', message }];
@@ -157,7 +157,7 @@ function judgeAddresses(
   return [
     {
       state: 'wrong',
-      message: `No DHCP server gives out addresses on this network: none has answered within ${LONGEST_PROBE_MS / 1000} s`,
+      message: `No DHCP server assigns addresses on this network: none has answered within ${LONGEST_PROBE_MS / 1000} s`,
       hint: `Switch on the router’s DHCP server, or check that this computer is in the machines’ network.${isContained ? ' A container needs `--network host`.' : ''}`,
       symptom: 'PXE-1',
     },
@@ -168,11 +168,11 @@ function judgeAddresses(
 function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly NetbootCheck[] {
   return remote.map((one): NetbootCheck => {
     const heard = one.nodes.find((node) => timelines.has(node));
-    const where = `${describeRemote(one)}, another network than this server’s`;
-    if (heard !== undefined) return { state: 'right', message: `${where}; ${heard} has reached it` };
+    const where = `${describeRemote(one)}, outside this server’s network`;
+    if (heard !== undefined) return { state: 'right', message: `${where}; ${heard} has reached the server` };
     return {
       state: 'unknown',
-      message: `${where}, and no machine from there has reached it yet`,
+      message: `${where}, and no machine from there has reached the server yet`,
       hint: `The router of that network needs a DHCP relay to ${address}, or next-server ${address} with the filename undionly.kpxe.`,
       symptom: 'PXE-1',
     };
@@ -206,7 +206,7 @@ function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootChe
     ? 'Neither nft nor iptables could list the firewall rules.'
     : 'Reading the firewall rules requires root.';
   if (closed === undefined) return [{ state: 'unknown', message: 'The firewall was not checked', hint }];
-  if (closed.length === 0) return [{ state: 'right', message: 'The firewall lets machines in' }];
+  if (closed.length === 0) return [{ state: 'right', message: 'The firewall allows network boot traffic' }];
   return [
     {
       state: 'wrong',
@@ -228,7 +228,12 @@ function judgeFetched({ fetched }: NetbootEvidence): readonly NetbootCheck[] {
     })),
     ...(there === 0
       ? []
-      : [{ state: 'right', message: `${there} files were fetched as machines do it, by TFTP and HTTP` } as const]),
+      : [
+          {
+            state: 'right',
+            message: `${there} files were fetched over TFTP and HTTP, as a machine would fetch them`,
+          } as const,
+        ]),
   ];
 }
 

@@ -10,7 +10,7 @@ import { firmwareFor, httpFirmwareFor, withoutMac, type DhcpRequest } from './re
 export function dnsmasqProxy(request: DhcpRequest): string {
   const { script, tftp, subnet } = request;
   return lines([
-    `# dnsmasq as proxyDHCP: the router stays as it is, and gives out the addresses; ${MADE_BY}.`,
+    `# dnsmasq as proxyDHCP: the router is unchanged, and still assigns the addresses; ${MADE_BY}.`,
     '# Run it on the boot server: dnsmasq --no-daemon --conf-file=THIS-FILE',
     'port=0',
     'log-dhcp',
@@ -18,10 +18,10 @@ export function dnsmasqProxy(request: DhcpRequest): string {
     'enable-tftp',
     'tftp-root=/var/lib/tftpboot',
     ...machines(request, false),
-    '# Nobody else is answered.',
+    '# Ignore all other machines.',
     'dhcp-ignore=tag:!talos',
     ...ipxeTags(),
-    '# Without the address at the end the offer names no server, and iPXE does not take it.',
+    '# Without the address at the end the offer names no server, and iPXE ignores it.',
     `dhcp-boot=tag:ipxe,${script},,${tftp}`,
     ...firmwareFor(request).flatMap(({ title, dnsmasq, file }) => [
       `# ${title}`,
@@ -29,9 +29,7 @@ export function dnsmasqProxy(request: DhcpRequest): string {
     ]),
     ...(httpFirmwareFor(request).length === 0
       ? []
-      : [
-          '# UEFI HTTP boot is not answered by a proxy of dnsmasq: it takes PXE clients only. Use dnsmasq-dhcp.conf, or PXE.',
-        ]),
+      : ['# In proxy mode dnsmasq answers only PXE clients, not UEFI HTTP boot. Use dnsmasq-dhcp.conf, or PXE.']),
   ]);
 }
 
@@ -39,10 +37,10 @@ export function dnsmasqProxy(request: DhcpRequest): string {
 export function dnsmasqServer(request: DhcpRequest): string {
   const { script, server, tftp } = request;
   return lines([
-    `# For a dnsmasq that is the DHCP server: to be included by conf-file= or put into /etc/dnsmasq.d; ${MADE_BY}.`,
+    `# For a dnsmasq that is the DHCP server: include this file with conf-file=, or put it in /etc/dnsmasq.d; ${MADE_BY}.`,
     ...machines(request, true),
     ...ipxeTags(),
-    '# iPXE would wait for a proxy that does not come (option 175, no-pxedhcp).',
+    '# Stop iPXE from waiting for a proxyDHCP offer (option 175, no-pxedhcp).',
     'dhcp-option=tag:ipxe,encap:175,176,1b',
     `dhcp-boot=tag:talos,tag:ipxe,${script}`,
     ...firmwareFor(request).flatMap(({ name, title, types, file }) => [
@@ -72,7 +70,7 @@ function machines({ targets }: DhcpRequest, withAddresses: boolean): readonly st
 
 function ipxeTags(): readonly string[] {
   return [
-    '# iPXE names itself by user class, or by its own option 175.',
+    '# iPXE identifies itself by user class, or by its own option 175.',
     'dhcp-userclass=set:ipxe,iPXE',
     'dhcp-match=set:ipxe,175',
   ];

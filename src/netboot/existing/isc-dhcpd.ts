@@ -15,7 +15,7 @@ export function iscDhcpd(request: DhcpRequest): string {
     'group {',
     `  next-server ${tftp};`,
     '  if exists user-class and option user-class = "iPXE" {',
-    '    # No proxy will come; iPXE need not wait for one.',
+    '    # Stop iPXE from waiting for a proxyDHCP offer.',
     '    option ipxe.no-pxedhcp 1;',
     `    filename "${script}";`,
     ...httpBranches(request),

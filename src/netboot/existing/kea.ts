@@ -5,7 +5,7 @@ import { firmwareFor, httpFirmwareFor, withoutMac, type DhcpRequest } from './re
 
 /** Kea accepts `//` comments in JSON, also in its `-t` check. */
 export function keaDhcp4(request: DhcpRequest): string {
-  const comment = `// For Kea: take client-classes, option-def and the reservations over into your kea-dhcp4.conf; ${MADE_BY}.`;
+  const comment = `// For Kea: copy client-classes, option-def and the reservations into your kea-dhcp4.conf; ${MADE_BY}.`;
   const comments = [comment, ...withoutMac(request).map((line) => `// ${line}`)];
   return `${comments.join('\n')}\n${JSON.stringify({ Dhcp4: dhcp4(request) }, undefined, 2)}\n`;
 }

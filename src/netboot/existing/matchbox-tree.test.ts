@@ -48,10 +48,10 @@ it('names groups that can never be chosen, and profiles that are not there', () 
   );
 
   for (const problem of [
-    'groups/default.json wants the profile "gone", which is not there',
+    'groups/default.json refers to the profile "gone", which does not exist',
     'groups/placeholder.json matches no machine: "AA:BB:CC:.." is not a MAC address',
     /groups\/(twice|by-mac)\.json is never chosen/,
-    'groups/shout.json matches no machine: its selector has to say mac, not MAC',
+    'groups/shout.json matches no machine: its selector must use mac, not MAC',
     'groups/comment.json is not valid JSON',
   ])
     expect(problems.join('\n')).toMatch(problem);

@@ -106,17 +106,17 @@ function deadGroups(groups: readonly Group[], profiles: ReadonlyMap<string, unkn
     const problems: string[] = [];
     if (!profiles.has(group.profile))
       problems.push(
-        `${place} wants the profile ${JSON.stringify(group.profile)}, which is not there: its machines get nothing`,
+        `${place} refers to the profile ${JSON.stringify(group.profile)}, which does not exist: its machines get nothing`,
       );
     for (const [key, value] of group.selector) {
       if (key === 'mac' && parseMac(value) === undefined)
         problems.push(`${place} matches no machine: ${JSON.stringify(value)} is not a MAC address`);
       else if (!LABELS.has(key) && LABELS.has(key.toLowerCase()))
-        problems.push(`${place} matches no machine: its selector has to say ${key.toLowerCase()}, not ${key}`);
+        problems.push(`${place} matches no machine: its selector must use ${key.toLowerCase()}, not ${key}`);
     }
     const before = seen.get(selectorText(group));
     if (before === undefined) seen.set(selectorText(group), group.id);
-    else problems.push(`${place} is never chosen: groups/${before}.json is for the same machines`);
+    else problems.push(`${place} is never chosen: groups/${before}.json matches the same machines`);
     return problems;
   });
 }

@@ -47,7 +47,7 @@ export function withoutMac({ targets }: Pick<DhcpRequest, 'targets'>): readonly 
     macs.length > 0
       ? []
       : [
-          `${node} is missing here: it is known by its ${uuid === undefined ? 'serial number' : 'UUID'} alone, and a DHCP server knows machines by MAC. Give it \`mac\` in the cluster file.`,
+          `${node} is omitted: it is identified by its ${uuid === undefined ? 'serial number' : 'UUID'} alone, but a DHCP server needs a MAC address. Set its \`mac\` in the cluster file.`,
         ],
   );
 }

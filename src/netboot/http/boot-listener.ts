@@ -56,7 +56,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
     answer(answering, request, response).catch((reason: unknown) => {
       // One machine's error, such as an overlong kernel command line, must not stop the server.
       options.tell({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
-      sendText(request, response, 'The server could not answer this; its terminal says why.\n', 500);
+      sendText(request, response, 'The server could not handle this request; see its log.\n', 500);
     });
   });
   server.keepAliveTimeout = KEEP_ALIVE_MS;

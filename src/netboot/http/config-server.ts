@@ -138,7 +138,7 @@ class ConfigServerCore {
 
   #begin(asked: ConfigRequest): Answer {
     const request = this.#requests.begin(machineFrom(asked), this.#now());
-    if (request === undefined) return textAnswer(503, 'Too many machines ask at once.\n');
+    if (request === undefined) return textAnswer(503, 'Too many concurrent requests.\n');
     return jsonAnswer(200, {
       device_code: request.deviceCode,
       user_code: request.userCode,
@@ -187,12 +187,12 @@ class ConfigServerCore {
   #doubt(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
     const { neighbour, neighbourError } = machine;
     const standing = this.#standings.get(node);
-    if (standing?.isInstalled === true) return `${node} is installed already`;
+    if (standing?.isInstalled === true) return `${node} is already installed`;
     if (standing?.servedAt !== undefined && !this.#mayAskAgain(standing, machine))
-      return `${node} was given its config already, at ${new Date(standing.servedAt).toISOString()}`;
+      return `${node} already received its config at ${new Date(standing.servedAt).toISOString()}`;
     if (!isArmed(standing, this.#now())) return `${node} is not armed`;
     if (neighbourError !== undefined && macs.length > 0)
-      return `Ichor cannot check that it asks through a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
+      return `Ichor cannot check that the request comes from a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
     if (neighbour !== undefined && macs.length > 0 && !macs.includes(neighbour))
       return `its request comes from the MAC ${neighbour}, but ${node} has ${macs.join(', ')}`;
     return undefined;
@@ -233,7 +233,7 @@ class ConfigServerCore {
   /** Answers 503 and keeps the grant, so that Talos retries with the same token. */
   async #postpone(token: string, grant: Grant): Promise<Answer> {
     this.#grants.putBack(token, grant, this.#now());
-    const why = 'the store does not answer, and another server may have given this config already';
+    const why = 'the store does not answer, and another server may already have served this config';
     await this.#tell({ kind: 'turned-away', address: grant.machine.address, why });
     return textAnswer(503, 'Ask again.\n');
   }

@@ -64,7 +64,7 @@ test('forgets a file a minute after the last machine has it, and not while one i
 
 test('holds no more than there is room for, and says when a file was cut off', async () => {
   expect(held.take(file(600 * 2 ** 20))).toBeUndefined();
-  await expect(read(held.take(file(content.length + 1)), 0, content.length)).rejects.toThrow('has become shorter');
+  await expect(read(held.take(file(content.length + 1)), 0, content.length)).rejects.toThrow('was truncated');
 });
 
 test('opens a file again that could not be opened, though machines go on asking for it', async () => {

@@ -112,7 +112,7 @@ class CachedFile {
     const piece = Buffer.allocUnsafeSlow(length);
     for (let has = 0; has < length;) {
       const { bytesRead } = await handle.read(piece, has, length - has, from + has);
-      if (bytesRead === 0) throw new Error(`${this.#path} has become shorter`);
+      if (bytesRead === 0) throw new Error(`${this.#path} was truncated`);
       has += bytesRead;
     }
     return piece;

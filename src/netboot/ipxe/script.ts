@@ -71,7 +71,7 @@ function tryAgain(what: string, firstScript: string): readonly string[] {
 }
 
 function whereConfigIs(image: BootTarget['image'], isInstalled: boolean): string {
-  if (isInstalled) return 'the same that its disk has; the config is there too.';
+  if (isInstalled) return 'using the installed version and the config on the disk.';
   return hasConfigUrl(image)
     ? 'which asks the config server for its config: there is none here.'
     : 'in maintenance: the config comes over the Talos API, never from here.';
@@ -84,12 +84,12 @@ function whereConfigIs(image: BootTarget['image'], isInstalled: boolean): string
 export function leadScript(server: string): string {
   return lines([
     '#!ipxe',
-    `# Leads each machine to its own script; ${MADE_BY}.`,
+    `# Chains each machine to its own script; ${MADE_BY}.`,
     `chain --replace --autofree ${server}/ipxe/\${netX/mac:hexhyp}.ipxe || chain --replace --autofree ${server}/ipxe/\${uuid}.ipxe ||`,
     ...CARDS.map(
       (card) => `isset \${${card}/mac} && chain --replace --autofree ${server}/ipxe/\${${card}/mac:hexhyp}.ipxe ||`,
     ),
-    `echo No script at ${server} is for this machine ($\{netX/mac}, $\{uuid}); booting from the disk`,
+    `echo No script at ${server} matches this machine ($\{netX/mac}, $\{uuid}); booting from the disk`,
     LOCAL_BOOT,
   ]);
 }
@@ -115,7 +115,7 @@ export function identifyScript(server: string, isOffline = false): string {
     '#!ipxe',
     ...(isOffline ? [GET_ADDRESS] : []),
     `chain --replace --autofree ${server}/ipxe?${about.join('&')} || goto failed`,
-    ...tryAgain(`${server} did not say what to boot`, `${server}/boot.ipxe`),
+    ...tryAgain(`${server} sent no boot script`, `${server}/boot.ipxe`),
   ]);
 }
 
@@ -127,7 +127,7 @@ export function profileScript(
 ): string {
   return lines([
     '#!ipxe',
-    `# By groups/${sanitizeForIpxe(group)}.json of matchbox.`,
+    `# From groups/${sanitizeForIpxe(group)}.json of matchbox.`,
     'imgfree',
     `kernel ${[kernel, ...args, ...more].join(' ')} || goto failed`,
     ...initrd.map((file) => `initrd ${file} || goto failed`),
@@ -144,7 +144,7 @@ export function diskScript(why: string): string {
 export function holdScript(why: string, server: string): string {
   return lines([
     '#!ipxe',
-    `echo This machine waits: ${sanitizeForIpxe(why)}.`,
+    `echo This machine is waiting: ${sanitizeForIpxe(why)}.`,
     'echo MAC ${netX/mac}, UUID ${uuid}, serial number ${serial}',
     'prompt --timeout 10000 Press any key to boot from the disk instead. && goto disk ||',
     `chain --replace --autofree ${server}/boot.ipxe || goto failed`,

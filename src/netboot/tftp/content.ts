@@ -33,7 +33,7 @@ const inMemory = new Map<string, SharedFile>();
 /** Large files are read block by block, relying on the OS cache to hold one copy for all clients. */
 export function fileContent(path: string): TftpContent {
   const { size, ino, mtimeMs } = statSync(path);
-  const cutOff = (): Error => new Error(`${path} has become shorter`);
+  const cutOff = (): Error => new Error(`${path} was truncated`);
   if (size > MAX_IN_MEMORY_BYTES) {
     const file = openSync(path, 'r');
     return {

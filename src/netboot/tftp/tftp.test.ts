@@ -195,7 +195,7 @@ describe('the server', () => {
     expect(await fetchFile(port, '\0\x01nothing\0octet\0')).toBe('error 1');
     expect(events).toMatchObject([
       { kind: 'refused', why: 'ENOENT: /home/me/away' },
-      { kind: 'broken', file: 'cut', why: expect.stringContaining('has become shorter') },
+      { kind: 'broken', file: 'cut', why: expect.stringContaining('was truncated') },
       { kind: 'refused', file: 'nothing' },
     ]);
   });
