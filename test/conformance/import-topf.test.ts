@@ -69,7 +69,7 @@ it('patches that no node gets, and keys that Ichor does not know, are listed', a
   const { code, stderr } = await imported();
 
   expect(code).toBe(0);
-  expect(stderr).toMatch(/`colour`[^]*node\/gone\/.*no node of the project gets them/);
+  expect(stderr).toMatch(/`colour`[^]*node\/gone\/.*they apply to no node of the project/);
 });
 
 it.each([

@@ -36,7 +36,7 @@ describe.each([
     ] as const) {
       const working = lab.readFile(file);
       expect((await lab.ichor(`${command} --to ./${file} ${flag}`, 4)).text).toMatch(
-        /secrets.yaml is outdated.*and the credential in \S+ does/,
+        /secrets.yaml is outdated.*but the credential in \S+ does/,
       );
       expect(lab.readFile(file)).toBe(working);
     }

@@ -82,7 +82,7 @@ test.each([
   ],
   ['kubernetes', `talos: v1.14.7, ${CILIUM}`, 'v1.34.10', 'v1.34.10', 'upgrade Cilium to 1.19 first'],
   ['kubernetes', LONGHORN, 'v1.34.10', 'v1.35.7', 'longhorn 1.12.1 needs Kubernetes >= 1.25 < 1.36'],
-  ['cilium', CILIUM, '1.18.3', '1.19.10', 'it takes one minor at a time, so apply 1.19 first'],
+  ['cilium', CILIUM, '1.18.3', '1.19.10', 'it upgrades one minor version at a time, so apply 1.19 first'],
   ['longhorn', LONGHORN, '1.12.1', '1.12.1', 'longhorn 1.13.0 needs Kubernetes >=1.35.0-0'],
   [
     'flux',
@@ -113,8 +113,8 @@ test('--write changes only the versions, in the file that has each', async () =>
 
 test.each([
   ['talos', LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
-  ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer of cp fixes the version'],
-  ['cilium', 'network: { cni: cilium }', 0, 'none is known to run'],
+  ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer of cp pins the version'],
+  ['cilium', 'network: { cni: cilium }', 0, 'the running version is unknown'],
   ['cillium', CILIUM, 1, 'The components are talos, kubernetes, cilium'],
 ])('--write leaves %s alone with %s', async (name, variation, exit, why) => {
   const { run, read } = project(variedFile(variation));

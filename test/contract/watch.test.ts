@@ -140,7 +140,7 @@ test('a cluster whose look never ends delays no other, and leaves /healthz alone
   await fleet.clock.until(() => watch.logged('look-failed').length > 0);
   expect(watch.logged('looked', 'home').length - before).toBeGreaterThanOrEqual(5);
   expect(watch.logged('look-failed')).toMatchObject([
-    { cluster: 'away', msg: 'the poll of away did not end within 1 min 00 s' },
+    { cluster: 'away', msg: 'the poll of away did not finish within 1 min 00 s' },
   ]);
   expect((await watch.get('/healthz')).status).toBe(200);
   await fleet.told('firing away LookFailed');

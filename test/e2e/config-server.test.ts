@@ -152,7 +152,7 @@ describe('ichor serve config', () => {
       args: ['--kernel-args', kernelArguments],
     });
     const code = await foreign.printed('w-1', /enter the code (\S+)/);
-    await server.waitFor('"why":"no node of cluster.yaml is this machine"', 2);
+    await server.waitFor('"why":"no node of cluster.yaml matches this machine"', 2);
     type(code);
     await server.waitFor('Approved');
     const asked = (await foreign.inspect()).machines.map(({ stage }) => stage);
@@ -180,11 +180,11 @@ describe('ichor serve config', () => {
   // @proves S4-14
   it('a second config is refused, also by a server that was killed and started again, until somebody allows it', async () => {
     await simulator.command({ machine: 'w-1', fault: { kind: 'boot-entry', entry: 'reset' } });
-    await server.waitFor('w-1 was given its config already');
+    await server.waitFor('w-1 already received its config at');
     server.process.kill('SIGKILL');
     await server.ended;
     await serve();
-    await server.waitFor('w-1 was given its config already');
+    await server.waitFor('w-1 already received its config at');
 
     type('arm w-1');
 

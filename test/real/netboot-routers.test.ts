@@ -95,7 +95,7 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     await serve();
     const doctor = await sandbox.run(['doctor', 'netboot']);
 
-    expect(second.stderr).toContain('the DHCP server 10.0.4.1 gives out addresses on this network already');
+    expect(second.stderr).toContain('the DHCP server 10.0.4.1 already assigns addresses on this network');
     expect(doctor.code, doctor.stdout).toBe(0);
     expect(doctor.stdout).toContain('Addresses come from 10.0.4.1');
     expect(doctor.stdout).toContain('5 files were fetched');
@@ -107,13 +107,13 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     const running = await serve();
     // No profile is for this node, and its image cannot be fetched.
     writeFileSync(sandbox.path('cluster.yaml'), SPEC.replace(MAC, '00:23:24:00:00:02'));
-    await running.waitFor('is served as it was');
+    await running.waitFor('was not reloaded');
 
     const { code, stdout } = await sandbox.run(['doctor', 'netboot']);
 
     expect(code).toBe(3);
     expect(stdout).toMatch(/tells machines to boot pxelinux\.0 from 10\.0\.4\.9.*\n.*filename, next-server/);
-    expect(stdout).toContain('✗ cluster.yaml is served as it was');
+    expect(stdout).toContain('✗ cluster.yaml was not reloaded');
   });
 
   // @proves F4-9

@@ -63,7 +63,7 @@ export async function openPlaceForCopies(
   const named = podCopyLocation(cluster, around);
   if (named === undefined) throw lostWithPod(cluster);
   if (isEncrypted) return openPlace(host, named, cluster);
-  throw new IchorError('refused', `a copy of etcd would go to ${named} unencrypted: write \`backup.recipients\``);
+  throw new IchorError('refused', `a copy of etcd would be stored in ${named} unencrypted: set \`backup.recipients\``);
 }
 
 /** The destination for a new backup. Throws if the backup would be lost with the pod. */
@@ -84,7 +84,7 @@ function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): st
 function lostWithPod({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',
-    `the etcd backup of ${name} would be lost with this pod: name an S3 bucket in \`backup.to\`, or mount a volume and name it in ICHOR_VOLUME`,
+    `the etcd backup of ${name} would be lost with this pod: set \`backup.to\` to an S3 bucket, or mount a volume and set ICHOR_VOLUME to its path`,
   );
 }
 
@@ -103,7 +103,7 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
   if (address === undefined) {
     if (!/^\w+:\/\//.test(named)) return createFolderPlace(resolve(host.cwd, named), named);
     throw new IchorError('invalid-input', `${named} is not a valid backup location`, {
-      hint: 'Name a folder, or s3://BUCKET/PREFIX. The address of the store goes into `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
+      hint: 'Specify a folder, or s3://BUCKET/PREFIX. Set the S3 endpoint in `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
     });
   }
   const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
@@ -125,7 +125,7 @@ function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string |
   const path = cluster?.backup?.caFile ?? env['AWS_CA_BUNDLE'];
   if (!path) return undefined;
   const subject = `${cluster?.backup?.caFile === undefined ? 'AWS_CA_BUNDLE' : '`backup.s3.ca`'} ${path}`;
-  const hint = "Name a PEM file with the CA that signed the store's certificate.";
+  const hint = "Specify a PEM file with the CA that signed the store's certificate.";
   let pem: string;
   try {
     pem = readTextFile(resolve(cwd, path), path);
@@ -151,6 +151,6 @@ async function credential(host: Host, cluster: Cluster | undefined, key: keyof t
   const value = host.env[VARIABLES[key]];
   if (value) return value;
   throw new IchorError('secret-unavailable', `there are no credentials for S3: ${VARIABLES[key]} is not set`, {
-    hint: `Set ${VARIABLES[key]}, or write \`backup.s3.${key}\` in the cluster file.`,
+    hint: `Set ${VARIABLES[key]}, or \`backup.s3.${key}\` in the cluster file.`,
   });
 }

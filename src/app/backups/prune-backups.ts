@@ -43,7 +43,7 @@ export async function pruneBackups(
   const retention = cluster.backup?.retention;
   if (retention === undefined)
     throw new IchorError('invalid-input', `${cluster.file} does not say which backups to keep`, {
-      hint: 'Write `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, with your numbers.',
+      hint: 'Set `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, and adjust the numbers.',
     });
   const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
   const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
@@ -57,7 +57,7 @@ export async function pruneBackups(
     pruned.push(...bad, ...applyRetention(own.slice(bad.length), retention, verified));
   }
   if (!pruned.some(({ keptAs }) => keptAs.includes(NEWEST_GOOD)))
-    throw new IchorError('failed', `no backup in ${place.locate()} is good`, {
+    throw new IchorError('failed', `no backup in ${place.locate()} is usable`, {
       hint: 'Nothing was deleted. Take a new backup with `ichor backup`.',
     });
   for (const [index, backup] of pruned.entries()) {

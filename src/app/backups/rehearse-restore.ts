@@ -66,7 +66,7 @@ async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Pro
   const served = await tryInEtcd(trial);
   const count = Object.values(look.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
   if (served.count === count) return served;
-  throw new IchorError('failed', `etcd serves ${served.count} keys from ${file.path}, and the file has ${count}`, {
+  throw new IchorError('failed', `etcd serves ${served.count} keys from ${file.path}, but the file has ${count}`, {
     hint: 'Do not rely on this backup. Take a new one with `ichor backup`.',
   });
 }
@@ -101,7 +101,7 @@ async function chooseKeys(
   }
   if (problem === undefined) return undefined;
   throw new IchorError('failed', problem, {
-    hint: 'A cluster restored with this bundle could read no Secret. Put the bundle from the time of the backup beside the cluster file.',
+    hint: 'A cluster restored with this bundle could not read any Secret. Put the bundle from the time of the backup beside the cluster file.',
   });
 }
 

@@ -51,7 +51,7 @@ export async function takeBackup(
       'refused',
       `a backup holds the cluster's secrets, and ${cluster.secrets} has no age recipients to encrypt it for`,
       {
-        hint: `Write \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
+        hint: `Set \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },
     );
   const place = await openPlace(host, to ?? durableBackupLocation(cluster, surroundings), cluster);

@@ -111,7 +111,7 @@ export async function openOrDraftBundle(
     async keep() {
       const kept = await draft.keep();
       host.say(
-        `Made the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep it: without it you lose access to the cluster.`,
+        `Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep this file: without it you lose access to the cluster.`,
       );
       report(host, kept);
     },

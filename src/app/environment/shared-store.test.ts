@@ -26,8 +26,8 @@ test('simulated machines ignore the store of real ones', () => {
 });
 
 test.each([
-  [{ ICHOR_STORE: 'kubernetes' }, 'ICHOR_STORE names no store'],
-  [{ ICHOR_STORE: 'kubernetes:../x' }, 'ICHOR_STORE names no store'],
+  [{ ICHOR_STORE: 'kubernetes' }, 'ICHOR_STORE is not a valid store'],
+  [{ ICHOR_STORE: 'kubernetes:../x' }, 'ICHOR_STORE is not a valid store'],
   [{ ...POD, ICHOR_STORE_LEASE: '1m' }, 'must be a number of seconds'],
 ])('%j is refused', (env, why) => {
   expect(() => chooseSurroundings(hostOf(env), undefined)).toThrow(why);

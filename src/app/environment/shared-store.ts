@@ -24,8 +24,8 @@ export function withNamedStore(host: Host, surroundings: Surroundings): Surround
   if (named === 'files') return surroundings;
   const namespace = /^kubernetes:([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/.exec(named)?.[1];
   if (namespace === undefined)
-    throw new IchorError('invalid-input', `${variable} names no store`, {
-      hint: 'Write `kubernetes:NAMESPACE`, or `files`.',
+    throw new IchorError('invalid-input', `${variable} is not a valid store`, {
+      hint: 'Set it to `kubernetes:NAMESPACE` or `files`.',
     });
   const leaseMs = leaseSecondsOf(env) * 1000;
   const store = lazyStore(

@@ -15,7 +15,7 @@ export function chooseSurroundings(host: Host, worldFile: string | undefined): S
   // An empty value usually comes from an unset script variable. Do not fall back to real machines.
   if (worldFile === '')
     throw new IchorError('invalid-input', '--world is empty', {
-      hint: 'Name the world file of a running `ichor sim`, or leave --world out for real machines.',
+      hint: 'Pass the world file of a running `ichor sim`, or omit --world for real machines.',
     });
   const named = worldFile ?? host.env['ICHOR_WORLD'];
   if (named === undefined || named === '') return withNamedStore(host, realSurroundings(host));
@@ -32,7 +32,7 @@ function readWorld(file: string, named: string): string {
     return readTextFile(file, named);
   } catch (reason) {
     throw new IchorError('not-found', `the world file ${named} cannot be read: ${describeFileError(reason)}`, {
-      hint: 'The world file exists only while `ichor sim` runs. For real machines leave --world and $ICHOR_WORLD out.',
+      hint: 'The world file exists only while `ichor sim` runs. For real machines, omit --world and unset $ICHOR_WORLD.',
       cause: reason,
     });
   }

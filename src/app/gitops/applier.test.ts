@@ -122,7 +122,7 @@ test('a failure is kept until the store takes it', async () => {
 });
 
 test.each([
-  ['a replica has an older commit', 'a1', {}, 'has had commit a2'],
+  ['a replica has an older commit', 'a1', {}, 'already received commit a2'],
   [
     "a person's run is at work",
     'a3',

@@ -108,7 +108,7 @@ class Decision {
     const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
     if (await branch.includes(revision, record.revision, this.#turn.host.signal)) return undefined;
-    const message = `the cluster has had commit ${shortCommit(record.revision)}, which this one does not include`;
+    const message = `the cluster already received commit ${shortCommit(record.revision)}, which this one does not include`;
     return { state: 'held', message, fix: rewrittenHint(revision, record.revision) };
   }
 
@@ -116,7 +116,7 @@ class Decision {
     const hasRun = this.#record?.state === 'begun' || this.#record?.state === 'failed';
     if (this.#own?.state !== 'applied') await this.#write('applied');
     this.#memory.pause = undefined;
-    const said = { state: 'applied', message: 'the cluster is healthy and as the file says' } as const;
+    const said = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
     // Changes that are planned only with consent, such as removing an add-on, do not block other clusters.
     if (hasRun || remainderOf(this.#allowed) === undefined) this.#tell(said, hasRun);
     return remainderOf(this.#allowed) !== undefined && this.#tell(this.#rest(this.#allowed));
@@ -193,12 +193,16 @@ class Decision {
       return { state: rest.state, message: rest.message, fix: this.#command(rest.confirm, rest.hint) };
     const unwell = this.#turn.sight.conditions.find((condition) => !isSettled([condition]));
     const why = unwell === undefined ? '' : `: ${unwell.title}: ${unwell.message}`;
-    return { state: 'waiting', message: `nothing is left to run, and the cluster is not healthy yet${why}` };
+    return { state: 'waiting', message: `nothing is left to run, but the cluster is not healthy yet${why}` };
   }
 
   #failure(message: string): StatusReport {
     const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
-    return { state: 'failed', message, fix: `The run is not tried again. To retry, ${again}. ${this.#command([])}` };
+    return {
+      state: 'failed',
+      message,
+      fix: `The run is not retried automatically. To retry, ${again}. ${this.#command([])}`,
+    };
   }
 
   #command(confirm: readonly string[], hint?: string): string {

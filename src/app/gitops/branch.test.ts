@@ -161,7 +161,7 @@ test('a password reaches the server, and no argument, message, file or program o
 
     expect([wrong, inAddress, revision]).toEqual([
       expect.stringContaining('Authentication failed'),
-      expect.stringContaining('has a login'),
+      expect.stringContaining('contains credentials'),
       first,
     ]);
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));

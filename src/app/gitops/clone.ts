@@ -39,9 +39,9 @@ export class Clone {
     if (/^(?:https?:\/\/[^/]*|\w+:\/\/[^/]*:[^/]*)@/i.test(remote.url))
       throw new IchorError(
         'invalid-input',
-        '--git has a login in its address, where every user of this computer sees it',
+        'the --git URL contains credentials, which every user of this computer can see',
         {
-          hint: 'Remove the login from the URL, and set ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
+          hint: 'Remove the credentials from the URL, and set ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
         },
       );
     [this.#host, this.#remote, this.#folder] = [host, remote, folder];
@@ -62,7 +62,7 @@ export class Clone {
         'not-found',
         `${url} has no ${branch === undefined ? 'default branch' : `branch ${branch}`}`,
         {
-          hint: 'Push the branch, or name another with --branch.',
+          hint: 'Push the branch, or choose another with --branch.',
         },
       );
     if (tip === known) return tip;
@@ -133,7 +133,7 @@ export class Clone {
       signal.throwIfAborted();
       const why = late.aborted ? `it did not finish within ${renderDuration(timeoutMs)}` : messageOf(reason);
       throw new IchorError('unreachable', `git could not fetch ${this.#remote.url}: ${why}`, {
-        hint: 'Check the address and the login: ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD, or GIT_SSH_COMMAND.',
+        hint: 'Check the URL and the credentials: ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD, or GIT_SSH_COMMAND.',
       });
     }
   }

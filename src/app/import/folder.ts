@@ -36,7 +36,7 @@ export function readConfigsFolder(
         ? `there is no machine config in ${named}`
         : `${first.file} is not a machine config: ${first.why}`;
     throw new IchorError(first === undefined ? 'not-found' : 'invalid-input', message, {
-      hint: otherWay ?? `A whole config has \`machine.type\` and the endpoint. ${FROM_NODES}`,
+      hint: otherWay ?? `A complete config has \`machine.type\` and the endpoint. ${FROM_NODES}`,
     });
   }
   const schematics = files.filter(

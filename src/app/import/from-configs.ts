@@ -174,7 +174,7 @@ function normalizeConfigFormat(given: MachineConfig): MachineConfig {
 const ANY_RELEASE = futurePatchOf(NEWEST.minor);
 
 function bundleOf(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
-  let missing = 'there is no config of a control plane';
+  let missing = 'no control plane config was found';
   for (const { documents, file } of configs.filter(({ role }) => role === 'controlplane')) {
     const extraction = bundleFromMachineConfig(encodeDocumentsFor(documents, ANY_RELEASE), file);
     if (extraction.kind === 'bundle') return extraction.bundle;

@@ -55,7 +55,7 @@ it('finds every node from one endpoint, with its identity, its disk, and a class
 
 it('says where to begin when no endpoint answers', async () => {
   await expect(importRunning(cluster, { endpoints: ['10.0.7.99'] })).rejects.toThrow('no endpoint answers');
-  await expect(importRunning(cluster, { endpoints: [] })).rejects.toThrow('the talosconfig names no endpoint');
+  await expect(importRunning(cluster, { endpoints: [] })).rejects.toThrow('the talosconfig has no endpoints');
 });
 
 it('leaves out a node that is off only when it is told to, and then says so', async () => {

@@ -99,7 +99,7 @@ async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningN
       why = failure.message;
     }
   }
-  const reason = `they could not be read (${why}). Write \`network.cni\` and \`gitops\` before a rebuild`;
+  const reason = `they could not be read (${why}). Set \`network.cni\` and \`gitops\` before a rebuild`;
   return {
     installations: [],
     notes: [{ kind: 'lost', place: 'Kubernetes', what: 'the CNI and the GitOps tool', reason }],
@@ -154,21 +154,25 @@ async function readFirstReachableNode(
       return { target, node: await using(access, target, undefined, (session) => readNode(session, access)) };
     } catch (reason) {
       if (isTalosError(reason, 'permission-denied'))
-        throw new IchorError('refused', `${target.host} does not give its machine config to this talosconfig`, {
-          hint: 'Use a talosconfig with the role os:admin.',
-          cause: reason,
-        });
+        throw new IchorError(
+          'refused',
+          `this talosconfig is not allowed to read the machine config of ${target.host}`,
+          {
+            hint: 'Use a talosconfig with the role os:admin.',
+            cause: reason,
+          },
+        );
       if (!isTalosError(reason) || access.signal.aborted) throw reason;
       reasons.push(reason);
     }
   }
   const [first] = reasons;
   if (first === undefined)
-    throw new IchorError('invalid-input', 'the talosconfig names no endpoint', {
-      hint: 'Give the address of a control plane with --endpoints.',
+    throw new IchorError('invalid-input', 'the talosconfig has no endpoints', {
+      hint: 'Pass the address of a control plane with --endpoints.',
     });
   throw new IchorError(first.code, `no endpoint answers: ${reasons.map(messageOf).join('; ')}`, {
-    hint: first.hint ?? 'Give the address of a control plane with --endpoints.',
+    hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
   });
 }
 
@@ -240,7 +244,7 @@ async function registered(
           kind: 'check',
           place,
           what: 'its list of nodes',
-          reason: `it could not be read (${reason.message}). If a node is missing in the file, name it with --nodes`,
+          reason: `it could not be read (${reason.message}). If a node is missing from the cluster file, add it with --nodes`,
         });
         return [];
       }),

@@ -32,7 +32,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   const { active, persistent = active } = await configsOf(session, options);
   const [written] = configsIn({ file: host, text: active.text });
   if (written === undefined)
-    throw new IchorError('failed', `${host} runs only a part of a machine config`, {
+    throw new IchorError('failed', `${host} has only a partial machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
   const [version, name, links, addresses, routes, image, cmdline] = await Promise.all([
@@ -86,7 +86,7 @@ async function configsOf(session: TalosNodeSession, options: CallOptions) {
       hint: 'The machine has not joined a cluster yet.',
     });
   if (isInTryMode(held))
-    throw new IchorError('refused', `${host} is trying a config that it will drop again`, {
+    throw new IchorError('refused', `${host} is running a temporary config in try mode`, {
       hint: 'Nothing was written. Import again once the node has left try mode.',
     });
   return held;

@@ -38,7 +38,7 @@ export async function findSchematics(
         const found = 'text' in answer ? schematicEntries(answer.text).find(([own]) => own === id) : undefined;
         if (found !== undefined) schematics.set(...found);
         const why = 'why' in answer ? answer.why : `${factory} returned content that does not match the id`;
-        const reason = `its extensions are not known (${why}). Replace \`schematic\` by \`extensions\` before you add an extension, or use \`ichor import cluster\``;
+        const reason = `its extensions are not known (${why}). Replace \`schematic\` with \`extensions\` before you add an extension, or use \`ichor import cluster\``;
         return found === undefined ? [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }] : [];
       }),
   );
@@ -50,7 +50,7 @@ async function querySchematic(
   factory: string,
   id: string,
 ): Promise<{ readonly text: string } | { readonly why: string }> {
-  if (read === undefined) return { why: 'no Image Factory was asked' };
+  if (read === undefined) return { why: 'no Image Factory was queried' };
   try {
     const text = await read(factory, id);
     return text === undefined ? { why: `${factory} does not know it` } : { text };

@@ -125,7 +125,7 @@ function folderNotes(root: string, patches: ReadonlyMap<string, readonly TopfFil
       kind: 'lost',
       place: `${name}/`,
       what: 'its patches',
-      reason: 'no node of the project gets them',
+      reason: 'they apply to no node of the project',
     })),
     ...odd.map(({ name }): ImportNote => ({
       kind: 'check',
@@ -155,7 +155,7 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
     notes: [{ kind: 'check', place: 'secrets', what: at, reason }],
   });
   const fromNode =
-    'Take the cluster’s bundle from a control plane before `ichor plan`: `ichor secrets import --from-node ADDRESS`';
+    'Import the cluster’s bundle from a control plane before `ichor plan`: `ichor secrets import --from-node ADDRESS`';
   if (secretsProvider !== undefined)
     return sample(DEFAULT_BUNDLE, `Ichor does not run ${basename(secretsProvider)}. ${fromNode}`);
   if (!existsSync(file)) return sample(DEFAULT_BUNDLE, `there is no ${secretsPath}. ${fromNode}`);

@@ -27,7 +27,7 @@ export async function withVirtualMachines(
       return { ...config, facts: { ...facts, values: { ...facts.values, proxmox: { node: vm.host, vmid: vm.vmid } } } };
     const reason =
       matches.flat().length > 0
-        ? 'several running VMs have its UUID or MAC: write `proxmox.vmid` and `proxmox.node` yourself'
+        ? 'several running VMs have its UUID or MAC: set `proxmox.vmid` and `proxmox.node` yourself'
         : 'no running VM has its UUID or MAC. If it is a VM, give the token VM.Audit for it';
     notes.push({ kind: 'check', place: config.file, what: 'no VM on Proxmox', reason });
     return config;

@@ -14,7 +14,7 @@ export interface Arming {
 export function nodesToArm(nodes: readonly NodeSpec[]): readonly string[] {
   return nodes.map((node) => {
     if (isIdentified(node)) return node.name;
-    throw new IchorError('invalid-input', `the file does not identify the machine of ${node.name}`, {
+    throw new IchorError('invalid-input', `the cluster file does not identify the machine of ${node.name}`, {
       hint: 'Give the node a `mac`, `uuid` or `serial` in the cluster file.',
     });
   });

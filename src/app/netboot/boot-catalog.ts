@@ -105,7 +105,7 @@ export async function followBootCatalog(
       followed.onProblem(undefined);
       wait = POLL_INTERVAL_MS;
     } catch (reason) {
-      const why = `${file} is served as it was: ${messageOf(reason)}`;
+      const why = `${file} was not reloaded, so its previous version is still served: ${messageOf(reason)}`;
       if (why !== told && !host.signal.aborted) host.warn(why);
       followed.onProblem(why);
       told = why;

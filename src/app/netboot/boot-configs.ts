@@ -76,9 +76,9 @@ export function requireConfigUrlInSignedImage(
   if (untold === undefined) return;
   throw new IchorError(
     'invalid-input',
-    `${untold.name} boots with Secure Boot, and its signed image does not say that its config is at ${url}`,
+    `${untold.name} boots with Secure Boot, but its signed image lacks the config URL ${url}`,
     {
-      hint: `Write the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance, and \`ichor apply\` sends its config.`,
+      hint: `Copy the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance, and \`ichor apply\` sends its config.`,
     },
   );
 }

@@ -78,7 +78,7 @@ async function openLeaseJournal(host: ServerHost, needs: LeaseOptions): Promise<
       journal
         .append(cluster, lease)
         .catch((reason: unknown) =>
-          host.warn(`the address of ${mac} could not be kept for a restart: ${messageOf(reason)}`),
+          host.warn(`the lease of ${mac} could not be saved, and will not survive a restart: ${messageOf(reason)}`),
         );
     },
   };
@@ -162,7 +162,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
           ? `--addresses ${text} names two ranges in ${subnet}`
           : `--addresses ${part.trim()} is not a range of addresses in ${subnet}`,
         {
-          hint: 'Write the first and last address: 10.0.4.50-10.0.4.99. For a network behind a relay add its prefix, after a comma: 10.0.9.50-10.0.9.99/24.',
+          hint: 'Specify the first and last address: 10.0.4.50-10.0.4.99. For a network behind a relay add its prefix, after a comma: 10.0.9.50-10.0.9.99/24.',
         },
       );
     ranges.set(subnet, { from: ipv4ToNumber(first), to: ipv4ToNumber(last) });

@@ -65,7 +65,7 @@ export async function followTimelines(
           if (record !== undefined) problem = undefined;
         },
         (reason: unknown) => {
-          const why = `\`ichor status\` and \`ichor add\` will not know of these boots: ${messageOf(reason)}`;
+          const why = `\`ichor status\` and \`ichor add\` will not show these boots: ${messageOf(reason)}`;
           if (problem === undefined) host.warn(why);
           problem = why;
         },

@@ -67,7 +67,7 @@ export function findNode(cluster: Cluster, machine: AskingMachine): FoundNode {
   const named = nodesWith(cluster, machine, mac);
   const [node, ...others] =
     named.length > 0 || neighbour === undefined ? named : nodesWith(cluster, machine, neighbour);
-  if (node === undefined) return { kind: 'none', why: `no node of ${cluster.file} is this machine` };
+  if (node === undefined) return { kind: 'none', why: `no node of ${cluster.file} matches this machine` };
   if (others.length > 0)
     return { kind: 'none', why: `${[node, ...others].map(({ name }) => name).join(' and ')} both match this machine` };
   return { kind: 'node', node: node.name, macs: node.identity.macs.map((known) => known.toLowerCase()) };

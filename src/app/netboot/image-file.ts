@@ -26,7 +26,7 @@ export function createImageFetcher(parts: ImageFetcherParts): FetchImage {
     const present = await cache.find(url);
     if (present !== undefined) {
       if ((await comparePublished(fetch, present, signal)) !== 'other') return present;
-      inform(`${url} in the cache is not what the factory publishes now: it is downloaded again`);
+      inform(`The cached copy of ${url} differs from the factory's; downloading it again`);
     }
     await submit(cluster, node, asset);
     const checksum = await readPublishedChecksum(fetch, url, signal);

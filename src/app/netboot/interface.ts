@@ -45,7 +45,7 @@ export function chooseInterface(
     address === undefined
       ? `this computer has ${only === undefined ? 'no interface with an IPv4 address' : 'several suitable interfaces'}`
       : `no interface of this computer has the address ${address}`,
-    { hint: `Give this computer’s address in the machines’ network with --listen IP:PORT. There are: ${list}.` },
+    { hint: `Pass this computer’s address in the machines’ network with --listen IP:PORT. Available: ${list}.` },
   );
 }
 

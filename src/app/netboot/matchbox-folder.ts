@@ -66,7 +66,7 @@ function namesIn(folder: string, part: string): readonly string[] {
     return readdirSync(join(folder, part)).filter((name) => name.endsWith('.json'));
   } catch (reason) {
     throw new IchorError('not-found', `${folder} is not a matchbox data folder: ${messageOf(reason)}`, {
-      hint: 'Name the folder that matchbox has as -data-path.',
+      hint: 'Pass the folder that matchbox uses as -data-path.',
     });
   }
 }

@@ -180,8 +180,8 @@ async function openOwnLeases(
   if (range === undefined) return undefined;
   const other = others?.find(({ givesAddresses }) => givesAddresses);
   if (other === undefined) return openLeases(host, { range, own, clock, cluster: () => served.cluster });
-  throw new IchorError('refused', `the DHCP server ${other.address} gives out addresses on this network already`, {
-    hint: 'Leave --addresses out: the boot server works alongside an existing DHCP server. Or turn that DHCP server off first.',
+  throw new IchorError('refused', `the DHCP server ${other.address} already assigns addresses on this network`, {
+    hint: 'Omit --addresses: the boot server works alongside an existing DHCP server. Or turn that DHCP server off first.',
   });
 }
 
@@ -276,8 +276,8 @@ async function openPorts(
   });
   closeLater(server);
   if (leases !== undefined && !server.hearsBroadcasts)
-    throw new IchorError('failed', 'addresses cannot be given out: another program has UDP port 67', {
-      hint: "`ss -lnup 'sport = :67'` shows the program. Leave --addresses out if it is a DHCP server.",
+    throw new IchorError('failed', 'addresses cannot be assigned: another program uses UDP port 67', {
+      hint: "`ss -lnup 'sport = :67'` shows the program. Omit --addresses if it is a DHCP server.",
     });
   const onProblem = (problem: string | undefined): void => void (served.problem = problem);
   void followBootCatalog(host, { ...request, matchbox, onProblem }, (catalog, cluster) => {

@@ -40,7 +40,7 @@ function unexpectedSocketError(name: string | undefined, open: OpenPort | undefi
   const what = open === undefined ? 'a socket' : `${open.protocol.toUpperCase()} port ${open.port}`;
   return new IchorError(
     'invalid-input',
-    `systemd passes ${what} (${name || 'without a name'}), and the boot server has no use for it`,
+    `systemd passes ${what} (${name || 'unnamed'}), which the boot server does not use`,
     {
       hint: 'The boot server accepts UDP ports 67, 4011 and 69 and one TCP port, each once. `ichor serve netboot --recipe systemd` prints matching units.',
     },

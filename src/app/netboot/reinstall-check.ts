@@ -22,9 +22,13 @@ export async function checkReinstall(
   const machines = nodes.map((name) => inventory.binding(name));
   const inEtcd = machines.find(({ member, seen }) => member !== undefined || hasEtcd(seen))?.spec.name;
   if (inEtcd !== undefined)
-    throw new IchorError('refused', `the file calls ${inEtcd} a worker, but its machine is a member of etcd`, {
-      hint: `Write \`role: controlplane\` back. \`ichor reset ${shellWord(inEtcd)} system-disk\` removes the node from etcd before the wipe.`,
-    });
+    throw new IchorError(
+      'refused',
+      `the cluster file lists ${inEtcd} as a worker, but its machine is a member of etcd`,
+      {
+        hint: `Restore \`role: controlplane\`. \`ichor reset ${shellWord(inEtcd)} system-disk\` removes the node from etcd before the wipe.`,
+      },
+    );
   const holder = machines.some(isTarget) ? await lifecycle.otherRun(signal) : undefined;
   if (holder !== undefined)
     throw new IchorError('refused', `${cluster.name} is being changed by ${holder}`, {

@@ -38,7 +38,7 @@ describe('a log', () => {
     expect(() => findLog(logs, 'app')).toThrowError(
       expect.objectContaining({
         code: 'invalid-input',
-        hint: 'Name one of them: web/shop-1:app:cc, web/shop-2:app:dd.',
+        hint: 'Specify one of them: web/shop-1:app:cc, web/shop-2:app:dd.',
       }),
     );
   });

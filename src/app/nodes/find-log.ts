@@ -33,7 +33,7 @@ export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pi
     });
   if (others.length > 0)
     throw new IchorError('invalid-input', `${wanted} is the name of several containers on ${node}`, {
-      hint: `Name one of them: ${[found, ...others].map(({ id }) => id).join(', ')}.`,
+      hint: `Specify one of them: ${[found, ...others].map(({ id }) => id).join(', ')}.`,
     });
   return { id: found.id, namespace: 'k8s.io' };
 }

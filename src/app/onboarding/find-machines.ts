@@ -37,7 +37,7 @@ export async function findMachines(host: Host, surroundings: Surroundings, subne
     if (meeting.kind === 'closed')
       return {
         address,
-        why: meeting.reached.kind === 'foreign' ? 'it has a machine config already' : meeting.reached.why,
+        why: meeting.reached.kind === 'foreign' ? 'it already has a machine config' : meeting.reached.why,
       };
     try {
       const survey = await surveyWithDisks(() => surveyMachine(meeting.session, address, { signal }), clock, signal);

@@ -70,7 +70,7 @@ function talosOf(nodes: Group, observation: Observation | undefined): Component 
     running: [...new Set(running)].toSorted(compareVersions),
     feed: { kind: 'factory', url: image.factory ?? 'https://factory.talos.dev' },
     releases: RELEASES.map(({ patch, latest = patch }) => ({ version: latest })),
-    unwritable: pinned && `the installer of ${pinned.name} fixes the version, so change both by hand`,
+    unwritable: pinned && `the installer of ${pinned.name} pins the version, so change both by hand`,
   };
 }
 

@@ -112,7 +112,7 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
 function skippedMinorObstacle(component: Component, { version: to }: Release): string | undefined {
   const [from = ''] = versionsOf(component);
   const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
-  return next && `it takes one minor at a time, so apply ${next} first`;
+  return next && `it upgrades one minor version at a time, so apply ${next} first`;
 }
 
 function rangeObstacle(name: string, { version, kubeVersion }: Release, kubernetes: string): string | undefined {

@@ -25,8 +25,8 @@ export interface WrittenVersion {
 
 export function whyNotWritten({ unwritable, file, running }: Component): string | undefined {
   if (unwritable !== undefined) return unwritable;
-  if (file !== undefined) return isExact(file) ? undefined : 'the file names no exact version';
-  return running.length === 0 ? 'the file names no version, and none is known to run' : undefined;
+  if (file !== undefined) return isExact(file) ? undefined : 'the cluster file does not pin an exact version';
+  return running.length === 0 ? 'the cluster file sets no version, and the running version is unknown' : undefined;
 }
 
 /** Writes nothing if the result would have an error. */

@@ -25,8 +25,8 @@ export async function loadFile(
     throw new IchorError('not-found', `there is no cluster file ${file}`, {
       hint:
         file === defaultFile(host.cwd)
-          ? 'Write one with `ichor init`, or name yours with --file.'
-          : 'Check the path, or write a new one with `ichor init`.',
+          ? 'Create one with `ichor init`, or specify yours with --file.'
+          : 'Check the path, or create the file with `ichor init`.',
     });
   }
   const options = { path: file, readFile: (name: string) => read(resolve(host.cwd, name), name) };

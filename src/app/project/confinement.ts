@@ -53,8 +53,8 @@ export function pathFinding({ paths }: Confinement, path: string): Finding | und
 function outside(path: string): Finding {
   return {
     ...byRule('path-not-allowed'),
-    message: `a file from Git names ${visibleText(path)}, which is outside the repository`,
-    hint: 'Move the file into the repository. Or write its absolute path, and start `ichor watch` with --allow-path FOLDER.',
+    message: `a file from Git refers to ${visibleText(path)}, which is outside the repository`,
+    hint: 'Move the file into the repository. Or use its absolute path, and start `ichor watch` with --allow-path FOLDER.',
   };
 }
 
@@ -95,7 +95,7 @@ function backupFinding(limits: Confinement, to: string | undefined): Finding | u
   return {
     ...byRule('path-not-allowed'),
     message: `\`backup.to\` is ${visibleText(to)}: backups in a checkout would be deleted with the next commit`,
-    hint: 'Name s3://BUCKET/PREFIX. Or write an absolute path, and start `ichor watch` with --allow-path FOLDER.',
+    hint: 'Use s3://BUCKET/PREFIX. Or use an absolute path, and start `ichor watch` with --allow-path FOLDER.',
   };
 }
 
@@ -125,7 +125,7 @@ function referenceFindings(limits: Confinement, value: unknown, file: string): r
     return [execFinding(limits, `the secret { exec: [${String([command].flat()[0])}, …] }`), ...inner];
   if ((kind === 'file' || kind === 'sops') && typeof path === 'string') return [pathFinding(limits, path), ...inner];
   if (kind !== 'env' || typeof name !== 'string' || !OWN_VARIABLES.test(name)) return inner;
-  const message = `a file from Git names the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
+  const message = `a file from Git refers to the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
   return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a different variable name.' }, ...inner];
 }
 

@@ -25,7 +25,7 @@ export async function findFleet(host: Host, paths: readonly string[]): Promise<r
     const first = members.find(({ name }) => name === member.name);
     if (first !== member)
       throw new IchorError('invalid-input', `${first?.file} and ${member.file} both describe ${member.name}`, {
-        hint: 'Give each cluster a name of its own, or name only one of the files.',
+        hint: 'Give each cluster a unique name, or pass only one of the files.',
       });
   }
   return members;

@@ -38,7 +38,7 @@ function problemOf(
   if (states.includes('file')) return { why: `${program} is not executable`, hint: 'Run `chmod +x` on the program.' };
   if (/\s/.test(program))
     return {
-      why: `"${program.split(/\s/)[0]} …" is taken as the name of one program`,
+      why: `"${program.split(/\s/)[0]} …" is treated as a single program name`,
       hint: 'The command is not run in a shell. Write the program and each argument as separate items of the list.',
     };
   if (isPath) return { why: `${program} does not exist`, hint: 'The path is relative to the cluster file.' };
@@ -47,7 +47,7 @@ function problemOf(
     why: `${program} is not on the PATH`,
     hint: isBeside
       ? `Write ./${program} for the file beside the cluster file.`
-      : 'Install the program, or write its path.',
+      : 'Install the program, or specify its path.',
   };
 }
 

@@ -59,9 +59,9 @@ test('a command that is ended is told from one that never ran', async () => {
       ms,
     )?.({ node: 'w-1', when: 'before', skips: () => false }, new AbortController().signal);
 
-  expect(await within(300, 'setInterval(() => 0, 1000)')).toBe(`gate a: ${process.execPath} did not end within 0 s`);
+  expect(await within(300, 'setInterval(() => 0, 1000)')).toBe(`gate a: ${process.execPath} did not finish within 0 s`);
   expect(await within(60_000, 'process.kill(process.pid, "SIGKILL")')).toBe(
-    `gate a: ${process.execPath} was ended by SIGKILL`,
+    `gate a: ${process.execPath} was killed by SIGKILL`,
   );
 });
 

@@ -120,12 +120,12 @@ function runCommand(
       // The program's child processes may keep the pipes open.
       child.stdout.destroy();
       child.stderr.destroy();
-      if (late.aborted) fail(`did not end within ${renderDuration(withinMs)}`);
+      if (late.aborted) fail(`did not finish within ${renderDuration(withinMs)}`);
       else fail(`did not run (${'code' in reason ? String(reason.code) : messageOf(reason)})`);
     });
     child.on('close', (code, killedBy) => {
       if (code === 0) done(undefined);
-      else fail(killedBy === null ? `ended with ${code}` : `was ended by ${killedBy}`);
+      else fail(killedBy === null ? `ended with ${code}` : `was killed by ${killedBy}`);
     });
   });
 }

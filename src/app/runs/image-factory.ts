@@ -71,7 +71,7 @@ async function approve(user: Host, access: FactoryAccess, { host, lines }: Publi
   const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
   if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
   if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;
-  const hint = `To publish them, add --confirm publish:${host}. To keep them private, take them out of the image, or name a factory of your own: \`image: {factory: URL}\`.`;
+  const hint = `To publish them, add --confirm publish:${host}. To keep them private, remove them from the image, or use your own factory: \`image: {factory: URL}\`.`;
   if (access.ask === undefined) throw new IchorError('refused', `no schematic was submitted: ${what}`, { hint });
   user.say(`${what.charAt(0).toUpperCase()}${what.slice(1)}`);
   if (!(await access.ask(`Submit them to ${host}?`)))
@@ -82,7 +82,7 @@ function submitElsewhereHint(file: string, nodes: readonly string[], factory: st
   const texts = nodes.map((node) => `ichor image schematic --file ${shellWord(file)} --node ${node} > ${node}.yaml`);
   const posts = nodes.map((node) => `curl --data-binary @${node}.yaml ${shellWord(`${factory}/schematics`)}`);
   return [
-    `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`; or without Ichor there:`,
+    `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`. If Ichor is not installed there:`,
     ...texts.map((text) => `  here:  ${text}`),
     ...posts.map((text) => `  there: ${text}`),
     'Then run this again with --no-submit. Machines without the internet need a factory or bundle of your own: `image: {factory: URL}` (docs/guide/netboot.md).',

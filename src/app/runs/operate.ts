@@ -112,7 +112,7 @@ function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
     'refused',
     `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} is already configured: new secrets would not give access to it`,
     {
-      hint: 'Take the bundle from a backup, or from a control plane (`ichor secrets import`). To wipe a machine whose disk comes from another cluster, choose "Reset Talos installation" in its boot menu.',
+      hint: 'Restore the bundle from a backup, or from a control plane (`ichor secrets import`). To wipe a machine whose disk comes from another cluster, choose "Reset Talos installation" in its boot menu.',
     },
   );
 }

@@ -115,7 +115,7 @@ function marksOf({ cluster }: HealthViewInput, { facts }: NodeObservation): Node
 function etcdCell(node: NodeObservation): string {
   return cell(node.facts.etcd, (etcd) => {
     if (etcd.kind === 'none') return 'none';
-    if (etcd.kind === 'silent') return etcd.isLeaderless === true ? 'no majority' : 'silent';
+    if (etcd.kind === 'silent') return etcd.isLeaderless === true ? 'no quorum' : 'silent';
     const { self, healthy } = etcd;
     const alarms = etcdAlarms({ nodes: [node] });
     return [self.learner ? 'learner' : 'voter', ...(healthy ? [] : ['unhealthy']), ...alarms].join(', ');

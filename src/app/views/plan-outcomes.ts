@@ -222,7 +222,7 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
   const all = [...plan.findings, ...(plan.accepted ?? [])];
   if (all.some(({ rule, severity }) => NOT_IN_EFFECT.has(rule) || (rule === 'node-edited' && severity === 'warning')))
-    return 'No step is planned, but a part of the file is not in effect: see the findings.';
+    return 'No step is planned, but part of the cluster file is not in effect: see the findings.';
   if (all.some(({ rule }) => NOT_OBSERVED.has(rule)))
     return 'Nothing to do as far as Ichor can see: the findings say what could not be read.';
   return `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;

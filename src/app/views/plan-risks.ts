@@ -201,7 +201,7 @@ function apiText(
   const { size, voters } = etcdOf(observation);
   const [first] = planes;
   if (first === undefined) return undefined;
-  if (size === 1) return `The Kubernetes API is down with ${first.name}, the only control plane`;
+  if (size === 1) return `The Kubernetes API is down while ${first.name}, the only control plane, is down`;
   const { host } = cluster.endpoint;
   const addressOf = (name: string): string | undefined => {
     const reached = nodeIn(observation, name)?.reached;
@@ -209,7 +209,7 @@ function apiText(
   };
   const endpoint = planes.find((node) => [wantedIp(node), addressOf(node.name)].includes(host));
   if (endpoint !== undefined)
-    return `The Kubernetes API at ${host} is down with ${endpoint.name}, which is the endpoint`;
+    return `The Kubernetes API at ${host} is down while ${endpoint.name}, the endpoint, is down`;
   const isRoutine = plan.steps.every((step) => {
     const { startsEtcd, leavesCluster } = traitsOf(step);
     return startsEtcd === undefined && leavesCluster !== true && typeof outcomeOf(step).unavailable !== 'string';

@@ -7,7 +7,7 @@ export interface Bound {
   readonly clock: Clock;
   readonly ms: number;
   readonly signal: AbortSignal;
-  /** The subject of `… did not end within 2 min`. */
+  /** The subject of `… did not finish within 2 min`. */
   readonly what: string;
 }
 
@@ -20,7 +20,7 @@ export async function bounded<T>(
   const deadline = withDeadline(clock, ms, signal);
   try {
     return await new Promise<T>((resolve, reject) => {
-      const late = (): Error => new IchorError('deadline', `${what} did not end within ${renderDuration(ms)}`);
+      const late = (): Error => new IchorError('deadline', `${what} did not finish within ${renderDuration(ms)}`);
       deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : late()));
       work(deadline.signal).then(resolve, reject);
     });

@@ -133,7 +133,9 @@ export class ClusterLoop {
     const tenure = new AbortController();
     setMaxListeners(0, tenure.signal);
     const end = (): void =>
-      tenure.abort(this.#life.signal.reason ?? new IchorError('interrupted', 'another replica has the cluster now'));
+      tenure.abort(
+        this.#life.signal.reason ?? new IchorError('interrupted', 'another replica has taken over the cluster'),
+      );
     const ends = [claim, this.#life.signal];
     for (const signal of ends) signal.addEventListener('abort', end);
     if (this.#life.signal.aborted) end();

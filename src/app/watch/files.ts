@@ -109,7 +109,7 @@ function rejectDuplicateName(one: Known, holder: Known): Known {
   const error: Trouble = {
     code: 'invalid-input',
     message: `${holder.file} and ${one.file} both describe ${one.name}`,
-    hint: 'Give each cluster a name of its own.',
+    hint: 'Give each cluster a unique name.',
   };
   return { ...one, name: one.file, good: undefined, error, stamps: withStampsOf(holder, one) };
 }

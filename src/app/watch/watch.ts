@@ -56,7 +56,7 @@ export class Watch {
     const { found, error } = await watch.#read();
     const { code = 'not-found', message = 'there is no cluster file to watch', ...more } = found[0]?.error ?? {};
     if (found.every(({ good }) => good === undefined))
-      throw new IchorError(code, message, { hint: 'Name a cluster file, or a folder of cluster files.', ...more });
+      throw new IchorError(code, message, { hint: 'Specify a cluster file, or a folder of cluster files.', ...more });
     [watch.#found, watch.#sourceError] = [found, error];
     for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#parts, file));
     return watch;

@@ -64,7 +64,7 @@ async function derivedValues(reading: AddonReading, agent: LiveObject): Promise<
   reading.note(
     'check',
     "Cilium's values",
-    'not all of them could be read, so the main network settings come from the ConfigMap cilium-config. Name your own values file in `values`',
+    'not all of them could be read, so the main network settings come from the ConfigMap cilium-config. Set `values` to your own values file',
   );
   const deployments = (await reading.list('apps', 'deployments')).filter(
     ({ metadata }) => metadata.namespace === agent.metadata.namespace,
@@ -116,7 +116,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
     reading.note(
       'lost',
       product,
-      'the cluster does not record its source. Write `manifests` or `chart`, or a rebuild has no pod network',
+      'the cluster does not record its source. Set `manifests` or `chart`, or a rebuild has no pod network',
     );
     return undefined;
   }
@@ -129,7 +129,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
 
 function versionOrNote({ note }: AddonReading, workload: LiveObject): string | undefined {
   const version = imageVersion(workload);
-  if (version === undefined) note('lost', 'the version', 'the image tag has no version; write `version`');
+  if (version === undefined) note('lost', 'the version', 'the image tag has no version; set `version`');
   return version;
 }
 
@@ -139,5 +139,6 @@ async function noteOwnObjects({ list, note }: AddonReading, group: string, plura
     .flat()
     .filter((object) => !['flux', 'argocd', 'talos'].includes(ownerOf(object).kind))
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
-  if (names.length > 0) note('lost', names.join(', '), 'the file has no key for these objects; keep them in Git');
+  if (names.length > 0)
+    note('lost', names.join(', '), 'the cluster file has no key for these objects; keep them in Git');
 }

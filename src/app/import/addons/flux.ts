@@ -28,7 +28,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const { labels = {}, namespace } = controller.metadata;
   const version = /^v?(2\.\d+\.\d+)/.exec(labels['app.kubernetes.io/version'] ?? '')?.[1];
   if (version === undefined)
-    note('lost', 'the version of Flux', 'its controllers have no version label; write `version`');
+    note('lost', 'the version of Flux', 'its controllers have no version label; set `version`');
   if (namespace !== NAME || /helm|operator/i.test(labels['app.kubernetes.io/managed-by'] ?? ''))
     note(
       'changed',
@@ -38,7 +38,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const roots = reading.installations.map(({ object }) => object).filter(({ kind }) => kind === 'Kustomization');
   const root = roots.length === 1 ? roots[0] : roots.find(({ metadata }) => metadata.name === NAME);
   if (root === undefined && roots.length > 0)
-    note('lost', 'the repository', 'several Kustomizations could be the root; write `repo` and `path`');
+    note('lost', 'the repository', 'several Kustomizations could be the root; set `repo` and `path`');
   return {
     version,
     ...(root && (await readSync(reading, root))),
@@ -58,7 +58,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
     note(
       'lost',
       objectName(root),
-      'the file can only follow a branch of a Git repository, and this source is not a branch',
+      'the cluster file can only follow a branch of a Git repository, and this source is not a branch',
     );
     return {};
   }
@@ -69,7 +69,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
     note(
       'lost',
       `${others.join(', ')} of the Secret ${secret}`,
-      '`credentials` takes only a password or an SSH key; write one before a rebuild',
+      '`credentials` takes only a password or an SSH key; set one before a rebuild',
     );
   noteOtherSecret(reading, secret, NAME);
   for (const object of [source, root]) {

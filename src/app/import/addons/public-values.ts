@@ -34,7 +34,7 @@ export function publicValues(
     note(
       'lost',
       secret.join(', '),
-      'these values are or may be secret. Put them into a Secret that the values name, and list it under `keep.secrets`',
+      'these values are or may be secret. Put them into a Secret that the values refer to, and list it under `keep.secrets`',
     );
   if (nulls.length > 0)
     note('lost', nulls.join(', '), 'these values are null, which only a values file can pass to Helm');

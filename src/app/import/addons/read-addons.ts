@@ -53,7 +53,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
   if (first === undefined) {
     if (kind === 'none')
-      reading.note('check', 'none', 'no known CNI is running; name yours here, or a rebuild installs none');
+      reading.note('check', 'none', 'no known CNI is running; specify yours here, or a rebuild installs none');
     return undefined;
   }
   if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);

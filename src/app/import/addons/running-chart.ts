@@ -41,7 +41,11 @@ export async function readRunningChart(
   for (const input of chart?.unknown ?? [])
     reading.note('lost', input, 'the import cannot read this input of the chart; add its settings to `values`');
   if (!/:\/\/[^/]*@/.test(chart?.location?.repository ?? chart?.location?.chart ?? '')) return chart;
-  reading.note('lost', 'the chart repository', 'its URL has a login, so the cluster file uses the public repository');
+  reading.note(
+    'lost',
+    'the chart repository',
+    'its URL contains credentials, so the cluster file uses the public repository',
+  );
   return chart && { ...chart, location: undefined };
 }
 
