@@ -51,7 +51,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
       ...(repo === undefined ? [] : [repositorySecret({ ...wants, repo })]),
       ...pullSecrets.map(pullSecret),
     ],
-    next: `\`kubectl port-forward -n ${NAMESPACE} service/argocd-server 8443:443\` serves the UI of Argo CD at https://localhost:8443, for the user admin; the first password: \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
+    next: `\`kubectl port-forward -n ${NAMESPACE} service/argocd-server 8443:443\` serves the Argo CD UI at https://localhost:8443, for the user admin; get the initial password with \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
   };
 }
 

@@ -22,7 +22,7 @@ const AGENT_CAPABILITIES = [
 ];
 
 const NO_GATEWAY_CLASS =
-  'the cluster lacks the definitions of the Gateway API, so Cilium gets no GatewayClass: install them, and keep the GatewayClass `cilium` beside your Gateways';
+  'the cluster lacks the Gateway API CRDs, so Cilium gets no GatewayClass: install them, and keep the GatewayClass `cilium` beside your Gateways';
 
 export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }: CniWants): Recipe {
   const sourceWith = (capabilities: readonly string[]): ChartSource => ({

@@ -42,7 +42,7 @@ export function addonFiles(
   return [
     {
       name: 'install.sh',
-      use: `the commands that install ${title}, in their order; fill in the secrets`,
+      use: `the commands that install ${title}, in order; fill in the secrets`,
       text: `#!/bin/sh\nset -eu\n${steps.join('\n')}\n`,
     },
     ...(source.kind === 'chart'
@@ -50,7 +50,7 @@ export function addonFiles(
       : []),
     ...(before.length === 0 ? [] : [{ name: 'namespace.yaml', use: 'the namespace', text: yaml(before) }]),
     ...(changes.length === 0 ? [] : [{ name: 'settings.yaml', use: 'additional settings', text: yaml(changes) }]),
-    ...(after.length === 0 ? [] : [{ name: 'sync.yaml', use: 'the repository that it follows', text: yaml(after) }]),
+    ...(after.length === 0 ? [] : [{ name: 'sync.yaml', use: 'the repository to sync from', text: yaml(after) }]),
   ];
 }
 

@@ -44,7 +44,7 @@ export function immutableText({ object, field }: ImmutableChange): { readonly me
       ? 'Existing volumes stay as they are.'
       : 'Deleting the object also deletes its pods or data.';
   return {
-    message: `the change needs another value for ${field} of ${objectText(object)}, which is immutable`,
+    message: `the change would modify ${field} of ${objectText(object)}, which is immutable`,
     hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which recreates the object. ${cost}`,
   };
 }

@@ -52,7 +52,7 @@ describe.skipIf(published === undefined).each(programs)('%s', (_, program) => {
 
   test('an immutable field is found in the plan', async () => {
     expect(await plan({ proxyLabel: 'other' })).toEqual([
-      'addon-immutable: the change needs another value for spec.selector of DaemonSet kube-system/cilium-envoy, which is immutable',
+      'addon-immutable: the change would modify spec.selector of DaemonSet kube-system/cilium-envoy, which is immutable',
     ]);
   });
 

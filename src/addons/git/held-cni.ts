@@ -59,7 +59,10 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const [first, second] = found;
   if (first === undefined) return findUninstalledWrapperChart(chartNameOf(wants), files);
   if (second !== undefined)
-    return { kind: 'unclear', why: `it has several that differ: ${found.map(({ place }) => place).join(', ')}` };
+    return {
+      kind: 'unclear',
+      why: `the repository has several different definitions: ${found.map(({ place }) => place).join(', ')}`,
+    };
   return resolveVariables(first, wants, cluster);
 }
 

@@ -153,7 +153,7 @@ export function run(program: string, args: readonly string[], { env, signal, inp
     child.on('error', (reason) => {
       const isMissing = 'code' in reason && reason.code === 'ENOENT';
       if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
-      else reject(signal.reason instanceof Error ? new Error('it did not end within a minute') : reason);
+      else reject(signal.reason instanceof Error ? new Error('it timed out after a minute') : reason);
     });
     child.on('close', (code) =>
       code === 0 ? resolve(out) : reject(new Error(extractGitError(said) || `exit code ${code}`)),

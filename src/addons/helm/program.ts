@@ -121,12 +121,12 @@ async function run(
   signal.throwIfAborted();
   if (status === 0) return output;
   if (status !== NOT_FOUND)
-    throw helmFailure(command, limit.aborted ? `it did not end within ${renderDuration(HELM_DEADLINE_MS)}` : errors);
+    throw helmFailure(command, limit.aborted ? `it timed out after ${renderDuration(HELM_DEADLINE_MS)}` : errors);
   throw new IchorError(
     'not-found',
     `the chart ${command.source?.chart} needs Helm, and there is no \`helm\` on the PATH`,
     {
-      hint: 'Install Helm 3.14 or later (https://helm.sh), or render the chart elsewhere and name the file: `cni: {manifests: [FILE]}`.',
+      hint: 'Install Helm 3.14 or later (https://helm.sh), or render the chart elsewhere and reference the result: `cni: {manifests: [FILE]}`.',
     },
   );
 }
