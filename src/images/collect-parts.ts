@@ -29,7 +29,7 @@ export function resolveProfiles(request: ImageRequest): ResolvedProfiles {
 
 function unknownHardware(name: string, guess: string | undefined): IchorError {
   const nearest = guess === undefined ? '' : `; did you mean ${guess}?`;
-  return new IchorError('invalid-input', `the catalogue knows no hardware ${JSON.stringify(name)}${nearest}`, {
+  return new IchorError('invalid-input', `the catalogue has no hardware profile ${JSON.stringify(name)}${nearest}`, {
     hint: '`ichor explain hardware` lists all names.',
   });
 }
@@ -134,7 +134,7 @@ export function collectOverlay(
   const boards = profiles.filter(({ overlay }) => overlay !== undefined);
   if (boards.length > 1) {
     throw new IchorError('invalid-input', `one machine cannot be ${boards.map(({ name }) => name).join(' and ')}`, {
-      hint: 'Name one board.',
+      hint: 'Specify only one board.',
     });
   }
   return boards[0]?.overlay;

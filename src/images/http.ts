@@ -34,7 +34,7 @@ export async function answerError(response: Response, what: string): Promise<Ich
       return new IchorError('permission-denied', reason, { hint: 'This factory asks for credentials.' });
     case 402:
       return new IchorError('unsupported', reason, {
-        hint: 'Only the enterprise edition of the Image Factory does this.',
+        hint: 'Only the enterprise edition of the Image Factory supports this.',
       });
     case 404:
       return new IchorError('not-found', reason, {
@@ -82,7 +82,7 @@ function redirected(from: string, location: string): string {
     throw new IchorError('failed', `${from} redirects to ${location}, which is not an http or https URL`);
   if (from.startsWith('https:') && target.protocol === 'http:') {
     throw new IchorError('refused', `${from} redirects to ${target.href}, from https to http`, {
-      hint: 'The download could be changed on the way: use an address that stays with https.',
+      hint: 'The download could be tampered with in transit: use a URL that redirects only to https.',
     });
   }
   return target.href;

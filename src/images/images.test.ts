@@ -46,7 +46,7 @@ test('a self-hosted factory and a mirror change the hosts', () => {
   expect(isPublicFactory('http://10.0.4.5:8080')).toBe(false);
   expect(() => planImage({ ...BASE, factory: 'factory' })).toThrow(/is not an http or https URL/);
   expect(() => planImage({ ...BASE, factory: 'https://me:word@factory.lan' })).toThrow(
-    /^the address of the Image Factory at factory\.lan has a login in it$/,
+    /^the address of the Image Factory at factory\.lan contains credentials$/,
   );
 });
 

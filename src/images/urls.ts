@@ -134,8 +134,8 @@ function validateFactoryUrl(address: string): string {
   }
   // Credentials would leak into messages and into the installer name in every machine config. Requests would not use them anyway.
   if (url.username !== '' || url.password !== '')
-    throw new IchorError('invalid-input', `the address of the Image Factory at ${url.host} has a login in it`, {
-      hint: 'Remove the login: Ichor does not authenticate to a factory.',
+    throw new IchorError('invalid-input', `the address of the Image Factory at ${url.host} contains credentials`, {
+      hint: 'Remove the credentials: Ichor does not authenticate to a factory.',
     });
   return address.replace(/\/+$/, '');
 }

@@ -88,6 +88,6 @@ export async function verifyBundle(folder: string): Promise<readonly BundleProbl
 async function blobProblem(path: string, sha: string, sizeBytes: number): Promise<string | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return 'is missing';
-  if (found.size !== sizeBytes) return `has ${found.size} bytes, and it should have ${sizeBytes}`;
+  if (found.size !== sizeBytes) return `has ${found.size} bytes, but should have ${sizeBytes}`;
   return (await hashFile(path, 'sha256')) === sha ? undefined : 'has changed since the bundle was created';
 }

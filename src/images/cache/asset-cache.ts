@@ -119,7 +119,7 @@ async function lockAsset(
         'deadline',
         `process ${lock.owner.pid} is downloading ${url}, and has received nothing for an hour`,
         {
-          hint: 'End that process, and run the command again.',
+          hint: 'Stop that process, and run the command again.',
         },
       );
     await sleep(clock, LOCK_POLL_MS, signal);
@@ -181,7 +181,7 @@ async function problemOf(
   request: AssetRequest,
 ): Promise<string | undefined> {
   if (request.sizeBytes !== undefined && request.sizeBytes !== sizeBytes)
-    return `has ${sizeBytes} bytes, and it should have ${request.sizeBytes}`;
+    return `has ${sizeBytes} bytes, but should have ${request.sizeBytes}`;
   const problem = await contentProblem(path, kind);
   if (problem !== undefined || request.checksum === undefined) return problem;
   const { algorithm, hex } = request.checksum;

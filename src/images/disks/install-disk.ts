@@ -32,7 +32,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
     return [
       {
         ...byRule('install-disk-too-small'),
-        message: `${describeDisk(use.disk)} is too small: Talos installs on ${decimalAndBinarySize(INSTALL_DISK_MIN_BYTES)} at least`,
+        message: `${describeDisk(use.disk)} is too small: Talos needs at least ${decimalAndBinarySize(INSTALL_DISK_MIN_BYTES)}`,
       },
     ];
   }
@@ -56,8 +56,8 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
     {
       ...byRule('install-disk-tight'),
       message:
-        `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet evicts from ` +
-        `${decimalAndBinarySize(evictionBytes)} on, and an image needs twice its size during a pull: an image above ${decimalAndBinarySize(largestImageBytes)} is evicted before it runs`,
+        `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet starts evicting at ` +
+        `${decimalAndBinarySize(evictionBytes)}, and an image needs twice its size during a pull, so an image above ${decimalAndBinarySize(largestImageBytes)} is evicted before it runs`,
       hint: isCapped
         ? `Give EPHEMERAL a maxSize of ${decimalAndBinarySize(wanted - SYSTEM_BYTES)} or more.`
         : `Use a disk of ${decimalAndBinarySize(wanted)} or more.`,

@@ -84,7 +84,7 @@ function matchesSize(text: string, sizeBytes: bigint): boolean {
   const wanted = parseSize(match?.[2] ?? '');
   if (wanted === undefined)
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a valid size condition`, {
-      hint: 'Write for instance ">= 100GB".',
+      hint: 'Use a condition such as ">= 100GB".',
     });
   switch (match?.[1]) {
     case '>=':

@@ -39,18 +39,18 @@ test('a volume that is as wanted takes nothing, a new one is made, one no longer
 // @proves S1-32
 test('a smaller size destroys the volume, and says so by its name', () => {
   expect(change({ minSizeBytes: 400n * GB, maxSizeBytes: 400n * GB })).toBe(
-    'destroys: destroys u-data: it has 500.0 GB (465.7 GiB) and is to have 400.0 GB (372.5 GiB) at most, and Talos never shrinks a partition',
+    'destroys: destroys u-data: it has 500.0 GB (465.7 GiB), above the maximum of 400.0 GB (372.5 GiB), and Talos never shrinks a partition',
   );
 });
 
 test.each<[string, Partial<WantedVolume>, RegExp]>([
-  ['encryption', { isEncrypted: true }, /it is to be encrypted/],
-  ['another file system', { filesystem: 'ext4' }, /it has xfs and is to have ext4/],
+  ['encryption', { isEncrypted: true }, /encryption is being enabled/],
+  ['another file system', { filesystem: 'ext4' }, /its filesystem changes from xfs to ext4/],
   ['a larger minimum without growing', { minSizeBytes: 600n * GB, maxSizeBytes: 600n * GB }, /it does not grow/],
   [
     'a larger minimum without space',
     { minSizeBytes: 600n * GB, maxSizeBytes: 600n * GB, grow: true },
-    /not enough free space directly behind it/,
+    /not enough free space directly after it/,
   ],
 ])('%s destroys it as well', (_name, wanted, text) => {
   expect(change(wanted)).toMatch(/^destroys: /);

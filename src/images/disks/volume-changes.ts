@@ -69,7 +69,7 @@ export function planVolumeChanges(
     ...leftOver.map(({ id }): VolumeChange => ({
       kind: 'leave',
       id,
-      text: `${id} is no longer declared: it is unmounted, its data and its partition stay until it is wiped by name`,
+      text: `${id} is no longer declared: it is unmounted, but its data and partition remain until it is wiped by name`,
     })),
   ];
 }
@@ -96,7 +96,7 @@ function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): Vo
   const target = want.maxSizeBytes;
   if (!want.grow || now.sizeBytes === undefined || (target !== undefined && target <= now.sizeBytes)) return undefined;
   if (now.freeBehindBytes === undefined && isClearlyAbove(want.minSizeBytes ?? 0n, now.sizeBytes)) {
-    const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly behind it. If it does not, \`ichor wipe\` recreates it`;
+    const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly after it. If it does not, \`ichor wipe\` recreates it`;
     return { kind: 'grow', id: now.id, text };
   }
   const free = now.freeBehindBytes ?? 0n;
@@ -118,8 +118,9 @@ function reasonsToRemake(now: PresentVolume, want: WantedVolume): readonly strin
   return [
     whyWrongSize(now, want),
     isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&
-      (want.isEncrypted ? 'it is to be encrypted' : 'it is no longer to be encrypted'),
-    isKnownToDiffer(now.filesystem, want.filesystem) && `it has ${now.filesystem} and is to have ${want.filesystem}`,
+      (want.isEncrypted ? 'encryption is being enabled' : 'encryption is being disabled'),
+    isKnownToDiffer(now.filesystem, want.filesystem) &&
+      `its filesystem changes from ${now.filesystem} to ${want.filesystem}`,
   ].filter((reason) => typeof reason === 'string');
 }
 
@@ -131,10 +132,10 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
   if (sizeBytes === undefined) return undefined;
   const { maxSizeBytes: max, minSizeBytes: min, grow } = want;
   if (max !== undefined && isClearlyAbove(sizeBytes, max))
-    return `it has ${decimalAndBinarySize(sizeBytes)} and is to have ${decimalAndBinarySize(max)} at most, and Talos never shrinks a partition`;
+    return `it has ${decimalAndBinarySize(sizeBytes)}, above the maximum of ${decimalAndBinarySize(max)}, and Talos never shrinks a partition`;
   const growth = grow ? freeBehindBytes : 0n;
   if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
-  return `it has ${decimalAndBinarySize(sizeBytes)} and is to have ${decimalAndBinarySize(min)} at least, and ${grow ? 'there is not enough free space directly behind it' : 'it does not grow'}`;
+  return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space directly after it' : 'it does not grow'}`;
 }
 
 /** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */

@@ -116,7 +116,7 @@ async function submit(call: Call, schematic: Schematic | string, signal?: AbortS
     throw await refusal(response, text, 'the factory rejected the schematic');
   const answer = parse(submitted, text, 'POST /schematics');
   if (answer.id !== id && answer.id !== idOlder) {
-    throw new IchorError('failed', `the factory calls the schematic ${answer.id}, and it should be ${id}`, {
+    throw new IchorError('failed', `the factory returned the schematic id ${answer.id} instead of ${id}`, {
       hint: 'The factory parses the schematic differently. Compare `ichor image schematic` with what the factory returns for that id.',
     });
   }

@@ -146,7 +146,7 @@ async function isKnown(factory: ImageFactory, group: Group, signal: AbortSignal)
   if ((await factory.read(schematicId, signal)) !== undefined) return true;
   throw new IchorError(
     'not-found',
-    `${hostOf(group.factory)} does not know the schematic ${schematicId}, which ${group.nodes.join(', ')} names by its id`,
+    `${hostOf(group.factory)} does not know the schematic ${schematicId}, which ${group.nodes.join(', ')} references by id`,
     {
       hint: 'Submit the schematic to that factory, or list its content (`image: {extensions: […], kernelArgs: […]}`) in place of the id.',
     },
@@ -158,8 +158,8 @@ function checkId({ image, nodes, factory }: Group, id: string): void {
   if (id === image.schematicId) return;
   throw new IchorError(
     'unsupported',
-    `${hostOf(factory)} is an Image Factory of 1.4.0 or before and calls the schematic of ${nodes.join(', ')} ${id}, not ${image.schematicId}`,
-    { hint: `Update the factory, or name the schematic by that id: \`image: {schematic: ${id}}\`.` },
+    `${hostOf(factory)} runs Image Factory 1.4.0 or older, and gives the schematic of ${nodes.join(', ')} the id ${id}, not ${image.schematicId}`,
+    { hint: `Update the factory, or use that id: \`image: {schematic: ${id}}\`.` },
   );
 }
 

@@ -29,7 +29,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 };
 
 const META: Readonly<Record<number, string>> = {
-  9: 'the key of the disk encryption',
+  9: 'the disk encryption key',
   10: 'the addresses of a machine',
   11: 'a download code',
   16: 'the token of a machine',

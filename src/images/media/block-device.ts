@@ -132,14 +132,14 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
   for (const child of withDescendants(device).slice(1)) {
     if (child.type !== 'part') reasons.push(`${child.path} (${child.type}) is built on it`);
   }
-  if (device.sizeBytes === 0) reasons.push('it is empty: no medium is in it');
+  if (device.sizeBytes === 0) reasons.push('it has no medium inserted');
   else if (device.sizeBytes < rules.imageBytes)
     reasons.push(
       `it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, and the image needs ${decimalAndBinarySize(BigInt(rules.imageBytes))}`,
     );
   const largest = rules.largestBytes ?? 256 * 2 ** 30;
   if (device.sizeBytes > largest)
-    reasons.push(`it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, more than a stick is expected to have`);
+    reasons.push(`it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, which is unusually large for a USB drive`);
   return reasons;
 }
 

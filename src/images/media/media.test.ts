@@ -69,11 +69,11 @@ test.each([
     '/dev/mapper/vg (lvm) is built on it',
   ],
   ['too small', { size: 50_000_000 }, 'it has 0.1 GB (0.0 GiB), and the image needs 0.1 GB (0.1 GiB)'],
-  ['without medium', { size: 0 }, 'it is empty: no medium is in it'],
+  ['without medium', { size: 0 }, 'it has no medium inserted'],
   [
     'as large as a disk',
     { size: 1_000_204_886_016 },
-    'it has 1000.2 GB (931.5 GiB), more than a stick is expected to have',
+    'it has 1000.2 GB (931.5 GiB), which is unusually large for a USB drive',
   ],
 ])('a device that is %s is refused', (_name, changes, reason) => {
   expect(mediaRefusals(device(changes), RULES)).toEqual([reason]);
@@ -184,8 +184,8 @@ test.each([
 });
 
 test.each([
-  ['write', 'stopped while writing: the stick is not usable now'],
-  ['verify', 'stopped while reading back: it is not known whether the stick is good'],
+  ['write', 'stopped while writing: the USB drive is not usable now'],
+  ['verify', 'stopped while reading back: the USB drive has not been verified'],
 ])('who stops it in the phase %s learns what the stick is worth', async (phase, message) => {
   const { stick, run } = world();
   const stop = new AbortController();

@@ -49,7 +49,7 @@ export async function writeMedia(world: MediaDependencies, request: WriteMediaRe
   const read = await hashDevice(world, request, size);
   if (read !== written) {
     throw new IchorError('failed', `${device.path} returned data that differs from what was written`, {
-      hint: 'The stick is broken, or smaller than it says: use another one.',
+      hint: 'The USB drive is faulty, or smaller than it reports: use another one.',
     });
   }
   return { device: device.path, sizeBytes: size, sha256: read, wasReadFromDevice };
@@ -88,7 +88,7 @@ function checkConfirmation({ device, confirmation }: WriteMediaRequest): void {
   if (confirmation === device.path || confirmation === device.name) return;
   throw new IchorError(
     'refused',
-    `writing to ${describeBlockDevice(device)} destroys what is on it, and was not confirmed`,
+    `writing to ${describeBlockDevice(device)} destroys its data, and was not confirmed`,
     { hint: `Type its name: ${device.name}` },
   );
 }
@@ -104,12 +104,12 @@ async function checkDevice(
     throw new IchorError('world-moved', `${device.path} is gone`, { hint: 'List the devices again.' });
   const isSame = now.serial === device.serial && now.model === device.model && now.sizeBytes === device.sizeBytes;
   if (!isSame)
-    throw new IchorError('world-moved', `${device.path} is another device now: ${describeBlockDevice(now)}`, {
+    throw new IchorError('world-moved', `${device.path} is now a different device: ${describeBlockDevice(now)}`, {
       hint: 'List the devices again.',
     });
   const reasons = mediaRefusals(now, { ...rules, imageBytes });
   if (reasons.length > 0)
-    throw new IchorError('refused', `${describeBlockDevice(now)} is not written to: ${reasons.join('; ')}`);
+    throw new IchorError('refused', `refusing to write to ${describeBlockDevice(now)}: ${reasons.join('; ')}`);
 }
 
 async function copy(
@@ -125,7 +125,7 @@ async function copy(
       onProgress?.('write', progress),
     );
     const hash = createHash('sha256');
-    const stop = { signal, why: 'stopped while writing: the stick is not usable now' };
+    const stop = { signal, why: 'stopped while writing: the USB drive is not usable now' };
     for await (const { chunk, position } of chunks(source, size, stop)) {
       hash.update(chunk);
       await writeAll(target, chunk, position);
@@ -151,7 +151,7 @@ async function hashDevice(
       onProgress?.('verify', progress),
     );
     const hash = createHash('sha256');
-    const stop = { signal, why: 'stopped while reading back: it is not known whether the stick is good' };
+    const stop = { signal, why: 'stopped while reading back: the USB drive has not been verified' };
     for await (const { chunk } of chunks(source, size, stop)) {
       hash.update(chunk);
       meter.add(chunk.length);
@@ -173,7 +173,7 @@ async function* chunks(
   while (position < size) {
     if (signal?.aborted === true) throw new IchorError('interrupted', why, { hint: 'Write the image again.' });
     const { bytesRead } = await file.read(buffer, 0, Math.min(CHUNK_BYTES, size - position), position);
-    if (bytesRead === 0) throw new IchorError('failed', `the reading ended after ${position} of ${size} bytes`);
+    if (bytesRead === 0) throw new IchorError('failed', `the read ended after ${position} of ${size} bytes`);
     yield { chunk: buffer.subarray(0, bytesRead), position };
     position += bytesRead;
   }
@@ -198,7 +198,7 @@ async function openDevice(path: string, flags: number): Promise<FileHandle> {
         hint: 'Unmount all partitions of the device first.',
       });
     if (code === 'EACCES' || code === 'EPERM')
-      throw new IchorError('permission-denied', `${path} may not be opened by this user`, {
+      throw new IchorError('permission-denied', `you do not have permission to open ${path}`, {
         cause: reason,
         hint: 'Run the command as root, or write the ISO by other means.',
       });
