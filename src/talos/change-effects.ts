@@ -127,8 +127,8 @@ const KUBERNETES: ChangeEffect = { kind: 'kubernetes' };
 const INSTALLER: ChangeEffect = { kind: 'installer' };
 const RESET: ChangeEffect = { kind: 'reset' };
 const VOLUMES: ChangeEffect = { kind: 'volumes' };
-const KEYS = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
-const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were made with');
+const KEYS = never('cluster keys must be rotated, step by step on all nodes');
+const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were created with');
 const NAME = never('Kubernetes knows the node by its name, so a new name would register a second Node');
 const IDENTITY = never('it identifies this cluster');
 

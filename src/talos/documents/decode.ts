@@ -140,7 +140,7 @@ function noticesIn(
     severity: 'notice',
     document: identity,
     path,
-    message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is carried along unchecked`,
+    message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is passed through unchecked`,
     ...(meant !== undefined && meant !== identity.kind && { hint: `Did you mean ${meant}?` }),
     position: positionAt(root, path),
   });

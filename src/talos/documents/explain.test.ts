@@ -3,7 +3,7 @@ import { fieldFacts } from './explain.ts';
 
 test('a field says its type, its words, how it merges and since when it is there', () => {
   expect(fieldFacts('BondConfig', ['bondMode'], '1.13')).toMatchObject({
-    type: 'one of its words',
+    type: 'one of a fixed set of values',
     since: '1.12',
     values: expect.arrayContaining(['802.3ad']),
   });

@@ -78,7 +78,7 @@ const CUSTOM_TYPE_LABELS: Readonly<Record<string, string>> = {
   Endpoint: 'URL',
   HardwareAddr: 'hardware address',
   PortRange: 'port or range of ports',
-  ArgValue: 'text or list of texts',
+  ArgValue: 'string or list of strings',
   Base64Bytes: 'base64',
   InstallDiskSizeMatcher: 'comparison with a size',
   PEMEncodedCertificate: 'certificate (crt in base64)',
@@ -107,7 +107,7 @@ function describeNamedType(name: string, table: DocumentTable): string {
   const shape = table.types.get(name);
   if (shape?.element !== undefined)
     return `${shape.go === 'map' ? 'map' : 'list'} of ${describeType(shape.element, table)}`;
-  if ((shape?.values.length ?? 0) > 0) return 'one of its words';
+  if ((shape?.values.length ?? 0) > 0) return 'one of a fixed set of values';
   if (shape?.ownWrite === true) return 'file mode';
   if (shape?.rest !== undefined) return 'anything';
   return CUSTOM_TYPE_LABELS[name.slice(name.indexOf('.') + 1)] ?? 'section';

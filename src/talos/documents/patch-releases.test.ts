@@ -29,7 +29,7 @@ test('a patch is read as the patch release of the node reads it', () => {
   const patched = (talos: string) => patchConfig('version: v1alpha1\nmachine: {}\n', [LIST], talos).text;
 
   expect(patched('v1.13.9')).toContain('- "2"');
-  expect(() => patched('v1.13.5')).toThrow(/one text, in this patch release/);
+  expect(() => patched('v1.13.5')).toThrow(/a single string in this patch release/);
 });
 
 // @proves F0-14

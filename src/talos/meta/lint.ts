@@ -87,7 +87,7 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLint
       findings.push({
         ...byRule('meta-link-name'),
         message: `META 0xa names the link ${name}, but net.ifnames=0 calls links eth0, eth1, …`,
-        hint: 'Name the link as that kernel does (with `image.staticAddress`, write `link: eth0`), or remove net.ifnames=0.',
+        hint: 'Use the kernel’s name for the link (with `image.staticAddress`, write `link: eth0`), or remove net.ifnames=0.',
       });
     }
   }
@@ -101,7 +101,7 @@ function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
     .filter((name) => !declared.has(name))
     .map((name) => ({
       ...byRule('meta-link-keeps-dhcp'),
-      message: `META 0xa gives ${name} an address and has no entry for it under links: DHCP stays on there`,
+      message: `META 0xa gives ${name} an address but no entry under links, so DHCP stays enabled on that link`,
       hint: `links: [{name: ${name}, up: true, layer: platform}]`,
     }));
 }
@@ -121,7 +121,7 @@ function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
     return [
       {
         ...byRule('meta-gateway-unreachable'),
-        message: `META 0xa: gateway ${gateway} lies in none of the addresses' subnets`,
+        message: `META 0xa: gateway ${gateway} is not in any of the addresses' subnets`,
       },
     ];
   });

@@ -69,7 +69,7 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
   if (!isAtLeastMinor(to, from)) {
     throw new IchorError(
       'invalid-input',
-      `configs are migrated to a later Talos, not from ${options.from} to ${options.to}`,
+      `configs can only be migrated to a later Talos, not from ${options.from} to ${options.to}`,
     );
   }
   if (from !== to && isJsonPatch(text, from)) {
@@ -181,7 +181,7 @@ class Migrator {
   /** Warns that a full config cannot be completely migrated field by field. */
   #noteWhole(plain: unknown, line: number): void {
     if (!isWholeConfig(plain) || !isAtLeastMinor(this.#to, '1.14')) return;
-    const message = `this is a whole config: compare it with one generated for ${this.#to} from the same secrets, which is the safer way`;
+    const message = `this is a whole config: it is safer to generate one for ${this.#to} from the same secrets and compare the two`;
     this.#notices.push({ path: 'machine.type', line, message });
   }
 
@@ -214,8 +214,7 @@ class Migrator {
       return;
     }
     if (value.toString().includes('$$patch')) {
-      const message =
-        'stays: `$$` is how talhelper writes `$`; migrate what `ichor import talhelper` makes of the project';
+      const message = 'stays: `$$` is how talhelper writes `$`; run `ichor import talhelper` and migrate its output';
       this.#notices.push({ path, line, message });
       return;
     }
@@ -272,7 +271,7 @@ class Migrator {
       if (same === undefined) return piece;
       same.isPlaced = true;
       for (const path of same.fields.flatMap((field) => mergeField(document, field)))
-        this.#notices.push({ path, line: 0, message: `${same.title} says this already; the older field is dropped` });
+        this.#notices.push({ path, line: 0, message: `${same.title} already sets this; the older field is dropped` });
       return document.toString({ lineWidth: 0, indent: indentOf(piece), flowCollectionPadding: false });
     });
   }

@@ -42,7 +42,7 @@ function argument(name: string, value: unknown): readonly (readonly [string, rea
 function authentication(given: Arguments, gone: Set<string>, notices: string[]): PlainObject | undefined {
   if (given.has('authentication-config'))
     notices.push(
-      'authentication-config stays, and Talos 1.14 refuses it: put what its file says into a KubeAuthenticationConfig',
+      'authentication-config stays, and Talos 1.14 refuses it: move the content of its file into a KubeAuthenticationConfig',
     );
   const isOpen = isTrue(given.get('anonymous-auth')?.at(-1));
   if (given.has('anonymous-auth')) gone.add('anonymous-auth');
@@ -70,7 +70,7 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
       `oidc-ca-file is dropped: put the text of ${said('ca-file')} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`,
     );
   if (given.has('oidc-signing-algs'))
-    notices.push('oidc-signing-algs is dropped: structured authentication takes every asymmetric algorithm');
+    notices.push('oidc-signing-algs is dropped: structured authentication accepts every asymmetric algorithm');
   const rules = (given.get('oidc-required-claim') ?? []).flatMap((pairs) => pairs.split(',')).map(requiredClaim);
   return {
     issuer: { url, audiences: [audience] },

@@ -101,7 +101,7 @@ function component(path: string, kind: string): readonly MigrationRule[] {
     moved('1.14', `${path}.image`, kind, 'image'),
     moved('1.14', `${path}.env`, kind, 'env'),
     moved('1.14', `${path}.resources`, kind, 'resources'),
-    noticeRule('1.14', `${path}.extraVolumes`, `stays: 1.14 has no place for it, and refuses ${path} beside a ${kind}`),
+    noticeRule('1.14', `${path}.extraVolumes`, `stays: 1.14 has no equivalent, and refuses ${path} beside a ${kind}`),
   ];
 }
 
@@ -186,7 +186,7 @@ function authorizer(plain: unknown): Target {
 /** In 1.14 the generated KubeNodeConfig taints control planes, so allowing workloads means deleting that taint. */
 function scheduling({ plain }: FoundField): RuleOutcome {
   // Do not write the taint explicitly: it would also taint workers that use the same patch.
-  if (plain !== true) return { targets: [], notices: ['is dropped: control planes are tainted unless told otherwise'] };
+  if (plain !== true) return { targets: [], notices: ['is dropped: control planes are tainted by default'] };
   const taint: PlainValue = { $patch: 'delete' };
   return { targets: [{ kind: 'KubeNodeConfig', fields: [{ path: ['taints', CONTROL_PLANE_TAINT], value: taint }] }] };
 }

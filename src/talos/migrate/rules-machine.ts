@@ -57,7 +57,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   noticeRule(
     '1.14',
     'machine.kubelet.extraMounts',
-    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file its image follows from `kubernetes`; elsewhere write it too',
+    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file, `kubernetes` determines the kubelet image; elsewhere, set the image too',
   ),
   convertedField('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
@@ -178,7 +178,7 @@ function installation({ plain }: FoundField): RuleOutcome {
   }
   if (legacyBIOSSupport === true)
     notices.push(
-      'legacyBIOSSupport is dropped: UnattendedInstallConfig does not have it, and a machine whose BIOS needs it may not start once it is installed again',
+      'legacyBIOSSupport is dropped: UnattendedInstallConfig does not have it, and a machine whose BIOS needs it may not boot after a reinstall',
     );
   const fields = {
     ...(typeof image === 'string' ? { 'installer.image': image } : {}),

@@ -112,7 +112,8 @@ class Search {
   #select(map: MapNode, path: readonly string[], isInList: boolean): void {
     if (isInList) {
       const first = map.entries.find((entry) => !isDelete(keyText(entry), entry.value));
-      if (first === undefined) throw refused(`nothing says which element of ${path.join('.')} is to be deleted`);
+      if (first === undefined)
+        throw refused(`the patch does not identify which element of ${path.join('.')} to delete`);
       this.found.push(this.#selector(path, keyText(first), scalarText(first.value)));
       return;
     }
@@ -129,7 +130,7 @@ class Search {
     const [apiVersion, kind] = [directText(root, 'apiVersion'), directText(root, 'kind')];
     if (path.length === 0 && (apiVersion === undefined || kind === undefined)) {
       throw refused(
-        'the document that is to be deleted has no apiVersion or no kind; the document without kind cannot be deleted whole',
+        'the document to delete has no apiVersion or no kind; the document without kind cannot be deleted whole',
       );
     }
     const hasBoth = (apiVersion ?? '') !== '' && (kind ?? '') !== '';

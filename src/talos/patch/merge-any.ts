@@ -17,13 +17,9 @@ function mergeEntry(left: GoValue | undefined, right: GoValue, path: readonly st
   if (left === undefined || left === null) return right;
   const where = path.join('.');
   if (right === null) {
-    throw new PatchRefused(
-      'panic',
-      `${where}: Talos' patcher crashes when null is put over a value in free-form data`,
-      {
-        hint: 'Use $patch: delete to remove the key.',
-      },
-    );
+    throw new PatchRefused('panic', `${where}: Talos' patcher crashes when null overwrites a value in free-form data`, {
+      hint: 'Use $patch: delete to remove the key.',
+    });
   }
   if (goTypeOf(left) !== goTypeOf(right)) {
     throw new PatchRefused(
@@ -70,11 +66,11 @@ function isSameKey(left: GoValue, right: GoValue): boolean {
 
 function goTypeOf(value: GoValue): string {
   if (value === null) return 'nothing';
-  if (typeof value === 'string') return 'a text';
+  if (typeof value === 'string') return 'a string';
   if (typeof value === 'boolean') return 'a boolean';
   if (typeof value === 'bigint') return value < 2n ** 63n ? 'a whole number' : 'a very large number';
   return {
-    float: 'a number with fraction',
+    float: 'a fractional number',
     time: 'a date',
     list: 'a list',
     map: 'a map',

@@ -126,7 +126,7 @@ test('a refusal names what it refuses, and never the value', () => {
   const secret = 'machine: {token: [swordfish]}\n';
 
   expect(() => patchConfig(VOLUME, [secret], '1.13')).toThrow(
-    /^(?!.*swordfish)the patch: line 1: expected a text, got a list$/s,
+    /^(?!.*swordfish)the patch: line 1: expected a string, got a list$/s,
   );
 });
 
@@ -139,8 +139,10 @@ test('a JSON patch is judged by the config that the patches before it leave, and
   expect(patchConfig(config, [json, hostname], '1.13').text).toContain('type: controlplane');
   expect(() => patchConfig(config, [hostname, json], '1.13')).toThrow(
     expect.objectContaining({
-      message: expect.stringMatching(/^patch 2: .*one document only.*have added HostnameConfig \(patch 1\)$/),
-      hint: expect.stringContaining('Give it before patch 1'),
+      message: expect.stringMatching(
+        /^patch 2: .*single-document config.*earlier patches added HostnameConfig \(patch 1\)$/,
+      ),
+      hint: expect.stringContaining('Put the patch before patch 1'),
     }),
   );
   expect(() => patchConfig(`${config}---\n${hostname}`, [json], '1.13')).toThrow(/the config holds 2 documents$/);

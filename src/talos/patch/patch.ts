@@ -209,7 +209,8 @@ class PatchRun {
   lay(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly PatchedDocument[] {
     let merged: readonly PatchedDocument[] = documents;
     for (const patch of patches) {
-      if (patch.kind === 'json') throw new IchorError('internal', 'operations cannot be laid over documents');
+      if (patch.kind === 'json')
+        throw new IchorError('internal', 'JSON patch operations cannot be merged into documents');
       merged = mergeParts(merged, patch.parts, this.#context);
     }
     return this.#assembled(documents, merged);
@@ -283,13 +284,12 @@ class PatchRun {
     const patches = [...new Set(this.#addedBy.values())];
     const brought = [...this.#addedBy].map(([title, name]) => `${title} (${name})`).join(', ');
     const own = count - this.#addedBy.size;
-    const why =
-      own <= 1 && brought !== '' ? `the patches before have added ${brought}` : `the config holds ${count} documents`;
-    const order = own <= 1 && brought !== '' ? `Give it before ${patches[0] ?? ''}, or write it` : 'Write it';
+    const why = own <= 1 && brought !== '' ? `earlier patches added ${brought}` : `the config holds ${count} documents`;
+    const order = own <= 1 && brought !== '' ? `Put the patch before ${patches[0] ?? ''}, or write it` : 'Write it';
     return new IchorError(
       'invalid-input',
-      `a JSON patch (RFC 6902) can change a config of one document only, and ${text.trim() === '' ? 'the config is empty' : why}`,
-      { hint: `${order} as a strategic merge: the part of the config that is to change, as YAML.` },
+      `a JSON patch (RFC 6902) works only on a single-document config, and ${text.trim() === '' ? 'the config is empty' : why}`,
+      { hint: `${order} as a strategic merge: the part of the config to change, as YAML.` },
     );
   }
 
@@ -298,7 +298,7 @@ class PatchRun {
       'panic',
       `the delete of ${kind} found no such document, which crashes the patcher of Talos ${this.#context.minor}`,
       {
-        hint: 'Leave the delete out, or name a document that the config holds.',
+        hint: 'Remove the delete, or target a document that exists in the config.',
       },
     );
   }

@@ -116,7 +116,7 @@ function mapOf(
 function mergedEntries(value: SchematicNode, line: number): readonly SchematicEntry[] {
   const maps = value.kind === 'seq' ? value.items : [value];
   return maps.flatMap((map) => {
-    if (map.kind !== 'map') throw malformed('merges (<<) what is neither a map nor a list of maps', line);
+    if (map.kind !== 'map') throw malformed('merges (<<) a value that is neither a map nor a list of maps', line);
     return map.entries;
   });
 }
@@ -162,7 +162,7 @@ function aliasOf(node: ParsedNode, reading: Reading): SchematicNode {
   } catch (error) {
     throw malformed(messageOf(error));
   }
-  throw malformed('refers to an anchor that is not there');
+  throw malformed('refers to an undefined anchor');
 }
 
 /** Anything that `resolve` finds in a parsed document is itself parsed; the library's types do not show that. */

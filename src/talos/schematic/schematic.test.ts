@@ -61,7 +61,7 @@ test('an unknown key such as configPatches is an error that names the place and 
   expect(() => schematicId('customization:\n  configPatches: [a]\n')).toThrow(
     /line 2.*unknown key "configPatches" in customization/,
   );
-  expect(() => schematicId('customization:\n  extraKernelArg: [a]\n')).toThrow(/known are .*extraKernelArgs/);
+  expect(() => schematicId('customization:\n  extraKernelArg: [a]\n')).toThrow(/valid keys are .*extraKernelArgs/);
 });
 
 test('an unknown key in an object is an error as well', () => {

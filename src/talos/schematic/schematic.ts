@@ -200,7 +200,7 @@ function bootloaderOf(node: SchematicNode | undefined): (typeof BOOTLOADERS)[num
   const text = textOf(node, 'bootloader');
   const known = BOOTLOADERS.find((bootloader) => bootloader === text.toLowerCase());
   if (known === undefined)
-    throw refused(`has the bootloader ${JSON.stringify(text)}; known are ${BOOTLOADERS.join(', ')}`, node?.line);
+    throw refused(`has the bootloader ${JSON.stringify(text)}; valid values are ${BOOTLOADERS.join(', ')}`, node?.line);
   return known;
 }
 
@@ -279,7 +279,10 @@ function checkKeys(node: SchematicNode | undefined, known: readonly string[], pl
   for (const { key } of entriesOf(node, place)) {
     const name = keyText(key);
     if (known.includes(name)) continue;
-    throw refused(`has the unknown key ${JSON.stringify(name)} in ${place}; known are ${known.join(', ')}`, key.line);
+    throw refused(
+      `has the unknown key ${JSON.stringify(name)} in ${place}; valid keys are ${known.join(', ')}`,
+      key.line,
+    );
   }
 }
 
@@ -298,7 +301,7 @@ function itemsOf(node: SchematicNode | undefined, place: string): readonly Schem
 function textOf(node: SchematicNode | undefined, place: string): string {
   if (isNull(node)) return '';
   if (node.kind !== 'scalar' || node.resolved.kind === 'timestamp')
-    throw refused(`has ${describe(node)} where ${place} must be a text`, node.line);
+    throw refused(`has ${describe(node)} where ${place} must be a string`, node.line);
   return node.text;
 }
 

@@ -53,7 +53,7 @@ const TAINT_EFFECTS: ReadonlySet<string> = new Set(['NoSchedule', 'PreferNoSched
 export function taintProblem(taint: string): Reason {
   const colon = taint.indexOf(':');
   const effect = colon < 0 ? taint : taint.slice(colon + 1);
-  if (!TAINT_EFFECTS.has(effect)) return `the effect ${quote(effect)} is none of ${[...TAINT_EFFECTS].join(', ')}`;
+  if (!TAINT_EFFECTS.has(effect)) return `the effect ${quote(effect)} is not one of ${[...TAINT_EFFECTS].join(', ')}`;
   return colon < 0 ? undefined : labelValueProblem(taint.slice(0, colon));
 }
 
@@ -91,7 +91,7 @@ export function endpointProblem(value: string, minor: TalosMinor): Reason {
   const colons = parsed.host.split(':').length - 1;
   if (colons > 2 && !(parsed.host.includes('[') && parsed.host.includes(']')))
     return `the IPv6 address in ${quote(value)} must be in brackets`;
-  if (hostnameOf(parsed) === '') return `${quote(value)} names no host`;
+  if (hostnameOf(parsed) === '') return `${quote(value)} has no host`;
   const port = portOf(parsed);
   if (port === '') return undefined;
   return Number(port) >= 1 && Number(port) <= 65535 ? undefined : `the port ${port} is not between 1 and 65535`;

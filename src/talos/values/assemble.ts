@@ -73,5 +73,5 @@ function claimLinks(document: ConfigDocument, id: string, links: Map<string, str
 }
 
 function conflicting(one: string, other: string): IchorError {
-  return new IchorError('invalid-input', `the documents ${one} and ${other} exclude each other`);
+  return new IchorError('invalid-input', `the documents ${one} and ${other} are mutually exclusive`);
 }

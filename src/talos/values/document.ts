@@ -84,7 +84,7 @@ export function readRoot(
   if (root.kind !== 'map') throw new IchorError('invalid-input', `line ${root.at.line}: a document must be a map`);
   const id = `${textAt(root, 'apiVersion')}/${textAt(root, 'kind') || LEGACY_KIND}/${textAt(root, 'name')}`;
   if (seen?.has(id) === true)
-    throw new IchorError('invalid-input', `line ${root.at.line}: the document ${id} is there twice`);
+    throw new IchorError('invalid-input', `line ${root.at.line}: the document ${id} appears twice`);
   seen?.add(id);
   return readDocument(root, context);
 }
@@ -125,7 +125,7 @@ function hintForOperation(root: MapNode): { readonly hint?: string } {
   return entryOf(root, 'op') === undefined || entryOf(root, 'path') === undefined
     ? {}
     : {
-        hint: 'This is an operation of a JSON patch. Write the part of the config that is to change instead, as YAML.',
+        hint: 'This is a JSON patch operation. Instead, write the part of the config to change, as YAML.',
       };
 }
 

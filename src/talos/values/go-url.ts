@@ -188,7 +188,7 @@ function unescape(text: string, part: Part): string {
       continue;
     }
     const code = Number.parseInt(source.toString('latin1', at + 1, at + 3), 16);
-    if (isHost && !mayBeEscaped(code, part)) throw bad(text, 'its host holds an escape that hosts may not hold');
+    if (isHost && !mayBeEscaped(code, part)) throw bad(text, 'its host contains a forbidden escape');
     bytes.push(code);
     at += 2;
   }

@@ -220,14 +220,14 @@ function writePorts(range: string): Emittable {
 
 function readArgument(node: YamlNode, { minor, shape }: CustomType): GoValue {
   if (node.kind === 'scalar') return readText(node, minor);
-  if (shape.refusesLists === true) throw mismatch(node, 'one text, in this patch release,');
-  if (node.kind !== 'seq') throw mismatch(node, 'a text or a list of texts');
+  if (shape.refusesLists === true) throw mismatch(node, 'a single string in this patch release');
+  if (node.kind !== 'seq') throw mismatch(node, 'a string or a list of strings');
   const items = node.items
     .map(resolveAlias)
     .filter((item) => !(item.kind === 'scalar' && item.resolved.kind === 'null'));
   return {
     kind: 'list',
-    items: items.map((item) => (item.kind === 'scalar' ? readText(item, minor) : checked(item, undefined, 'a text'))),
+    items: items.map((item) => (item.kind === 'scalar' ? readText(item, minor) : checked(item, undefined, 'a string'))),
   };
 }
 

@@ -60,7 +60,7 @@ export function rejectDuplicateKeys(node: MapNode): void {
   for (const { key } of node.entries) {
     if (key.kind !== 'scalar') continue;
     if (seen.has(key.text))
-      throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(key.text)} is there twice`);
+      throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(key.text)} appears twice`);
     seen.add(key.text);
   }
 }

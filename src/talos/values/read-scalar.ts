@@ -24,7 +24,7 @@ export function mismatch(node: YamlNode, wanted: string): IchorError {
 
 /** The text of a scalar as a string field takes it: numbers and booleans become their text. */
 export function readText(node: ScalarNode, minor: TalosMinor): string {
-  if (node.resolved.kind === 'timestamp' && isAtLeastMinor(minor, '1.14')) throw mismatch(node, 'a text');
+  if (node.resolved.kind === 'timestamp' && isAtLeastMinor(minor, '1.14')) throw mismatch(node, 'a string');
   return node.text;
 }
 
@@ -104,7 +104,7 @@ function describe(node: ScalarNode): string {
   // Do not quote strings, which may be misplaced secrets.
   switch (node.resolved.kind) {
     case 'str':
-      return 'a text';
+      return 'a string';
     case 'bool':
       return `the boolean ${node.text}`;
     case 'null':

@@ -127,7 +127,7 @@ function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValu
   for (const { key, value } of mapEntries(element, target, context)) {
     if (isNull(key) || (isDroppedMergeValue(value, context.minor) && !takesText(element, context))) continue;
     const keyTarget = resolveAlias(key);
-    if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a text as key');
+    if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a string key');
     if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(value);
     const word = readScalar('string', keyTarget, context.minor);
     if (typeof word === 'string')
@@ -155,7 +155,7 @@ function readFreeForm(rest: TypeRef, node: MapNode, context: ReadContext): GoStr
   for (const { key, value } of mergedEntries(node)) {
     if (isNull(key)) continue;
     const target = resolveAlias(key);
-    if (target.kind !== 'scalar') throw mismatch(key, 'a text as key');
+    if (target.kind !== 'scalar') throw mismatch(key, 'a string key');
     const word = readScalar('string', target, context.minor);
     if (typeof word === 'string') fields.set(word, readValue(rest, value, context) ?? null);
   }
@@ -211,7 +211,7 @@ function trimmedManifests(list: GoValue): GoValue {
 }
 
 function nullElement(node: YamlNode): IchorError {
-  return new IchorError('invalid-input', `line ${node.at.line}: an element that is null is not allowed here`);
+  return new IchorError('invalid-input', `line ${node.at.line}: a null element is not allowed here`);
 }
 
 function unknownKey(key: YamlNode, word: string): IchorError {
@@ -219,6 +219,6 @@ function unknownKey(key: YamlNode, word: string): IchorError {
 }
 
 function wantedWord(name: string): string {
-  if (name === 'string') return 'a text';
+  if (name === 'string') return 'a string';
   return name === 'bool' ? 'true or false' : `a value of type ${name}`;
 }

@@ -87,12 +87,12 @@ class Composer {
 
   #directive(directive: Directive, hasVersion: boolean): boolean {
     if (directive.kind === 'tag') {
-      if (this.#handles.has(directive.handle)) this.#fail('the same %TAG is there twice');
+      if (this.#handles.has(directive.handle)) this.#fail('the same %TAG appears twice');
       this.#handles.set(directive.handle, directive.prefix);
       return hasVersion;
     }
-    if (hasVersion) this.#fail('%YAML is there twice');
-    if (directive.version !== '1.1') this.#fail(`Talos reads no YAML ${directive.version}, only 1.1`);
+    if (hasVersion) this.#fail('%YAML appears twice');
+    if (directive.version !== '1.1') this.#fail(`Talos does not support YAML ${directive.version}, only 1.1`);
     return true;
   }
 
@@ -296,7 +296,7 @@ function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, min
   if (tag === `${CORE}binary`) {
     const bytes = decoded(text);
     if (bytes !== undefined) return { kind: 'scalar', at, text: bytes, resolved: { kind: 'str' } };
-    return unfitNode(text, at, '!!binary holds no base64');
+    return unfitNode(text, at, 'the !!binary value is not base64');
   }
   const resolved = tagged(text, tag);
   if (resolved !== undefined) return { kind: 'scalar', at, text, resolved };

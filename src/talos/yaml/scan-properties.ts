@@ -40,12 +40,12 @@ export function scanTag(cursor: Cursor, rules: ScanRules): ScannedTag {
 }
 
 function scanHandle(cursor: Cursor, isDirective: boolean): string {
-  if (cursor.character() !== '!') cursor.fail('a tag handle begins with !');
+  if (cursor.character() !== '!') cursor.fail('a tag handle must begin with !');
   const from = cursor.index;
   cursor.skip();
   while (isWordCharacter(cursor.code())) cursor.skip();
   if (cursor.character() === '!') cursor.skip();
-  else if (isDirective && cursor.index - from > 1) cursor.fail('a tag handle ends with !');
+  else if (isDirective && cursor.index - from > 1) cursor.fail('a tag handle must end with !');
   return cursor.text.slice(from, cursor.index);
 }
 

@@ -28,7 +28,7 @@ export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedSca
     if (!isBlank(cursor.code()) && !isBreak(cursor.code())) break;
     while (isBlank(cursor.code()) || isBreak(cursor.code())) {
       if (gap.hasBreak && cursor.column < place.indent && cursor.code() === TAB)
-        cursor.fail('a plain text is indented with a tab');
+        cursor.fail('an unquoted string is indented with a tab');
       gap.add(cursor);
     }
     if (!place.isInFlow && cursor.column < place.indent) break;
@@ -99,8 +99,8 @@ export function scanQuoted(cursor: Cursor, quote: "'" | '"'): string {
   cursor.skip();
   let text = '';
   for (;;) {
-    if (cursor.isAtMarker()) cursor.fail('a document begins inside a quoted text');
-    if (cursor.code() === 0) cursor.fail('a quoted text is not closed');
+    if (cursor.isAtMarker()) cursor.fail('a document begins inside a quoted string');
+    if (cursor.code() === 0) cursor.fail('a quoted string is not closed');
     const gap = new Gap();
     text += quote === "'" ? singlePiece(cursor) : doublePiece(cursor, gap);
     if (cursor.character() === quote) break;
@@ -215,7 +215,7 @@ function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increme
   cursor.skip(header?.[0].length ?? 0);
   cursor.skipBlanks();
   if (cursor.character() === '#') cursor.skipLine();
-  if (!isBreakOrEnd(cursor.code())) cursor.fail('only a comment may follow the head of a block');
+  if (!isBreakOrEnd(cursor.code())) cursor.fail('only a comment may follow a block scalar header');
   cursor.takeBreak();
   return { chomp: header?.[1] ?? header?.[4] ?? '', increment: Number(digit ?? 0) };
 }

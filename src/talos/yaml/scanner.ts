@@ -91,7 +91,7 @@ class Scanner implements TokenSource {
     if (cursor.column === 0 && character === '%') return this.#directive();
     if (cursor.isAtMarker()) return this.#marker(character === '-' ? 'document-start' : 'document-end');
     if (this.#isIndicator(character)) return this.#indicator(character);
-    if (!this.#beginsPlain(character)) cursor.fail(`nothing begins with ${JSON.stringify(character)}`);
+    if (!this.#beginsPlain(character)) cursor.fail(`a token cannot begin with ${JSON.stringify(character)}`);
     this.#possibleKey();
     this.#isKeyAllowed = false;
     const at = this.#position();
@@ -237,7 +237,7 @@ class Scanner implements TokenSource {
     const key = this.#keys.at(-1);
     if (key === undefined) return undefined;
     if (key.at.line === this.#cursor.line && key.offset + this.#rules.longestKey >= this.#cursor.index) return key;
-    if (key.isRequired) this.#cursor.fail("a ':' is missing behind a key");
+    if (key.isRequired) this.#cursor.fail("a ':' is missing after a key");
     return undefined;
   }
 
@@ -276,7 +276,7 @@ class Scanner implements TokenSource {
   }
 
   #forgetKey(): void {
-    if (this.#keys.at(-1)?.isRequired === true) this.#cursor.fail("a ':' is missing behind a key");
+    if (this.#keys.at(-1)?.isRequired === true) this.#cursor.fail("a ':' is missing after a key");
     this.#keys[this.#keys.length - 1] = undefined;
   }
 

@@ -23,7 +23,7 @@ function neighbors(document: Field, context: RuleContext): void {
   for (const neighbor of list) {
     const [address, link] = [text(at(neighbor, 'address')), text(at(neighbor, 'link'))];
     if ((address === '') === (link === '')) context.error(neighbor, 'a neighbour needs either an address or a link');
-    else if (seen.has(address + link)) context.error(neighbor, `the neighbour ${quote(address + link)} is there twice`);
+    else if (seen.has(address + link)) context.error(neighbor, `the neighbour ${quote(address + link)} appears twice`);
     seen.add(address + link);
     behaviour(neighbor, text(at(document, 'vrf')), context);
   }

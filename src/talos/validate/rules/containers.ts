@@ -28,14 +28,14 @@ function image(document: Field, context: RuleContext): void {
     return;
   }
   const reference = imageReference(text(field));
-  if (reference === undefined) context.error(field, `${quote(text(field))} is not a reference of an image`);
+  if (reference === undefined) context.error(field, `${quote(text(field))} is not an image reference`);
   else if (!reference.hasDigest)
     context.warning(field, 'the image is not pinned by digest: what runs may change with a restart');
 }
 
 function environment(document: Field, context: RuleContext): void {
   for (const variable of items(at(document, 'environment'))) {
-    if (!text(variable).includes('=')) context.error(variable, 'a variable is of the form KEY=value');
+    if (!text(variable).includes('=')) context.error(variable, 'a variable must have the form KEY=value');
   }
 }
 
@@ -45,7 +45,7 @@ function mounts(document: Field, context: RuleContext): void {
     const kinds = ['userVolume', 'tmpfs', 'hostPath'].filter((kind) => isSet(at(mount, kind)));
     const [kind] = kinds;
     if (kind === undefined || kinds.length > 1) {
-      context.error(mount, 'a mount is one of userVolume, tmpfs and hostPath');
+      context.error(mount, 'a mount must be one of userVolume, tmpfs and hostPath');
       continue;
     }
     const problems = mountProblems(at(mount, kind), kind);
@@ -75,7 +75,7 @@ function mountProblems(mount: Field, kind: string): readonly (readonly [Field, s
   }
   const given = options.map(text);
   if (given.includes('ro') && given.includes('rw'))
-    problems.push([at(mount, 'options'), 'ro and rw exclude each other']);
+    problems.push([at(mount, 'options'), 'ro and rw are mutually exclusive']);
   return problems;
 }
 
@@ -122,7 +122,7 @@ function runtimeSettings(document: Field, context: RuleContext): void {
     context.error(memory, `${quote(text(memory))} is not a size`);
   const cpu = at(document, 'resources', 'limits', 'cpu');
   if (text(cpu) !== '' && !isMillicores(text(cpu)))
-    context.error(cpu, 'the CPU limit is in millicores, such as 1500m, and not zero');
+    context.error(cpu, 'the CPU limit must be a non-zero number of millicores, such as 1500m');
   for (const key of ['uid', 'gid']) {
     const id = at(document, 'runAs', key);
     if (integer(id) < 0) context.error(id, `${key} cannot be negative`);

@@ -25,7 +25,7 @@ export function nodeAnnotations(annotations: Field, context: RuleContext): void 
   for (const [key, field] of entries(annotations)) {
     const problem = qualifiedNameProblem(key);
     if (problem !== undefined) context.error(field, `the annotation is not valid: ${problem}`);
-    if (RESERVED_ANNOTATIONS.has(key)) context.error(field, `Talos keeps the annotation ${quote(key)} for itself`);
+    if (RESERVED_ANNOTATIONS.has(key)) context.error(field, `Talos reserves the annotation ${quote(key)}`);
     size += byteLength(key) + byteLength(text(field));
   }
   if (size > MOST_ANNOTATION_BYTES) context.error(annotations, 'all annotations together are larger than 256 KiB');

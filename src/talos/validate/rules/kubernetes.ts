@@ -60,7 +60,7 @@ function apiServerArguments(document: Field, context: RuleContext): void {
   for (const [name, field] of entries(at(document, 'extraArgs'))) {
     const denied = DENIED_ARGUMENTS.find(([prefix]) => name.startsWith(prefix));
     if (denied !== undefined)
-      context.error(field, `the argument ${name} is not taken: write a ${denied[1]} document instead`);
+      context.error(field, `the argument ${name} is not allowed: write a ${denied[1]} document instead`);
   }
 }
 
@@ -195,10 +195,9 @@ export const LATER_ROLES = ['os:image:verifier', 'os:meta:writer'];
 
 function apiAccess(document: Field, context: RuleContext): void {
   const roles = items(at(document, 'allowedRoles'));
-  if (roles.length === 0)
-    context.warning(at(document, 'allowedRoles'), 'no role is allowed, so that access is blocked');
+  if (roles.length === 0) context.warning(at(document, 'allowedRoles'), 'no role is allowed, so access is blocked');
   for (const role of roles) {
     if (![...TALOS_ROLES, ...LATER_ROLES].includes(text(role)))
-      context.error(role, `${quote(text(role))} is not a role of Talos`);
+      context.error(role, `${quote(text(role))} is not a Talos role`);
   }
 }

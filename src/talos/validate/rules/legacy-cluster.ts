@@ -82,7 +82,7 @@ function etcd(field: Field, onControlPlane: boolean, context: RuleContext): void
   if (!isSet(at(field, 'ca'))) context.error(at(field, 'ca'), '.cluster.etcd.ca is required');
   const [subnet, advertised] = [at(field, 'subnet'), at(field, 'advertisedSubnets')];
   if (text(subnet) !== '' && items(advertised).length > 0)
-    context.error(subnet, 'subnet and advertisedSubnets exclude each other');
+    context.error(subnet, 'subnet and advertisedSubnets are mutually exclusive');
   for (const filter of [
     ...items(advertised),
     ...items(at(field, 'listenSubnets')),
@@ -97,7 +97,7 @@ function inlineManifests(manifests: readonly Field[], context: RuleContext): voi
   for (const manifest of manifests) {
     const name = text(at(manifest, 'name'));
     if (name.trim() === '') context.error(at(manifest, 'name'), 'a name is required');
-    if (seen.has(name)) context.error(at(manifest, 'name'), `the name ${quote(name)} is there twice`);
+    if (seen.has(name)) context.error(at(manifest, 'name'), `the name ${quote(name)} appears twice`);
     seen.add(name);
   }
 }
@@ -133,7 +133,7 @@ function apiServer(field: Field, context: RuleContext): void {
   if (!isSet(authorizers)) return;
   for (const [name, argument] of entries(at(field, 'extraArgs'))) {
     if (name === 'authorization-mode' || name.startsWith('authorization-webhook-'))
-      context.error(argument, `${name} and authorizationConfig exclude each other`);
+      context.error(argument, `${name} and authorizationConfig are mutually exclusive`);
   }
   for (const authorizer of items(authorizers)) {
     const type = at(authorizer, 'type');

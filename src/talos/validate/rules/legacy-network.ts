@@ -10,7 +10,7 @@ export function networkDevices(machine: Field, context: RuleContext): void {
   const owners = new Map<string, string>();
   for (const device of devices) members(device, owners, context);
   for (const device of devices) {
-    if (!isSet(device)) context.error(device, 'an element that is null is not allowed here');
+    if (!isSet(device)) context.error(device, 'a null element is not allowed here');
     else if (!isTrue(at(device, 'ignore'))) deviceRule(device, owners, context);
   }
 }
@@ -22,7 +22,7 @@ function members(device: Field, owners: Map<string, string>, context: RuleContex
   if (isSet(bond) && isSet(bridge)) context.error(device, 'an interface is a bond or a bridge, not both');
   const links = items(at(isSet(bridge) ? bridge : bond, 'interfaces'));
   if (items(at(bond, 'interfaces')).length > 0 && items(at(bond, 'deviceSelectors')).length > 0)
-    context.error(bond, 'interfaces and deviceSelectors of a bond exclude each other');
+    context.error(bond, 'interfaces and deviceSelectors of a bond are mutually exclusive');
   for (const link of links) {
     const other = owners.get(text(link));
     if (other !== undefined && other !== name)
@@ -34,9 +34,9 @@ function members(device: Field, owners: Map<string, string>, context: RuleContex
 function deviceRule(device: Field, owners: ReadonlyMap<string, string>, context: RuleContext): void {
   const [name, selector] = [at(device, 'interface'), at(device, 'deviceSelector')];
   if (text(name) === '' && !isSet(selector)) context.error(device, 'interface or deviceSelector is required');
-  if (text(name) !== '' && isSet(selector)) context.error(selector, 'interface and deviceSelector exclude each other');
-  if (isSet(selector) && isEmptySelector(selector))
-    context.error(selector, 'a deviceSelector must select by something');
+  if (text(name) !== '' && isSet(selector))
+    context.error(selector, 'interface and deviceSelector are mutually exclusive');
+  if (isSet(selector) && isEmptySelector(selector)) context.error(selector, 'a deviceSelector must not be empty');
   if (isSet(at(device, 'bond'))) bondRule(at(device, 'bond'), context);
   if (isSet(at(device, 'wireguard'))) wireguardRule(at(device, 'wireguard'), context);
   for (const vlan of items(at(device, 'vlans'))) vlanRule(vlan, context);
@@ -103,10 +103,10 @@ function bondModeRule(bond: Field, context: RuleContext): void {
 
 function wireguardRule(field: Field, context: RuleContext): void {
   if (!isBase64Of(text(at(field, 'privateKey')), 32))
-    context.error(at(field, 'privateKey'), 'a WireGuard key is 32 bytes in base64');
+    context.error(at(field, 'privateKey'), 'a WireGuard key must be 32 bytes in base64');
   for (const peer of items(at(field, 'peers'))) {
     if (!isBase64Of(text(at(peer, 'publicKey')), 32))
-      context.error(at(peer, 'publicKey'), 'a WireGuard key is 32 bytes in base64');
+      context.error(at(peer, 'publicKey'), 'a WireGuard key must be 32 bytes in base64');
     const endpoint = at(peer, 'endpoint');
     if (text(endpoint) !== '' && !isPeerEndpoint(text(endpoint)))
       context.error(endpoint, `${quote(text(endpoint))} is not of the form host:port`);
@@ -126,7 +126,7 @@ function isPeerEndpoint(value: string): boolean {
 function vlanRule(vlan: Field, context: RuleContext): void {
   const cidr = at(vlan, 'cidr');
   if (items(at(vlan, 'addresses')).length > 0 && text(cidr) !== '')
-    context.error(cidr, 'cidr and addresses exclude each other');
+    context.error(cidr, 'cidr and addresses are mutually exclusive');
   addresses(vlan, context);
 }
 
@@ -146,7 +146,7 @@ function addressing(device: Field, owners: ReadonlyMap<string, string>, context:
       device,
       `${quote(name)} belongs to ${quote(owners.get(name) ?? '')} and cannot have addresses of its own`,
     );
-  if (items(list).length > 0 && text(cidr) !== '') context.error(cidr, 'cidr and addresses exclude each other');
+  if (items(list).length > 0 && text(cidr) !== '') context.error(cidr, 'cidr and addresses are mutually exclusive');
   if (text(cidr) !== '') context.warning(cidr, 'cidr is deprecated: use addresses');
   addresses(device, context);
   if (isSet(vip) && !isIpAddress(text(at(vip, 'ip'))))

@@ -57,7 +57,7 @@ function install(machine: Field, context: RuleContext): void {
   const seen = new Set<string>();
   for (const extension of items(at(field, 'extensions'))) {
     const image = text(at(extension, 'image'));
-    if (seen.has(image)) context.error(extension, `the extension ${quote(image)} is there twice`);
+    if (seen.has(image)) context.error(extension, `the extension ${quote(image)} appears twice`);
     seen.add(image);
   }
   if (seen.size > 0)
@@ -81,7 +81,7 @@ function installTarget(field: Field, context: RuleContext): void {
   if (items(args).length > 0 && isTrue(at(field, 'grubUseUKICmdline'))) {
     context.error(
       args,
-      'extraKernelArgs are without effect with grubUseUKICmdline: put them into the image (schematic), or set grubUseUKICmdline: false',
+      'extraKernelArgs have no effect with grubUseUKICmdline: put them into the image (schematic), or set grubUseUKICmdline: false',
     );
   }
 }
@@ -108,7 +108,7 @@ function machineType(document: Field, context: RuleContext): void {
     context.error(ca, '.machine.ca or .machine.acceptedCAs is required');
   if (isControlPlane(text(type))) controlPlane(document, context);
   else if (isWorker(text(type))) worker(document, context);
-  else context.error(type, `the machine type is controlplane or worker, not ${quote(text(type))}`);
+  else context.error(type, `the machine type must be controlplane or worker, not ${quote(text(type))}`);
 }
 
 function controlPlane(document: Field, context: RuleContext): void {
@@ -160,11 +160,11 @@ function kubeSpanNeeds(document: Field, context: RuleContext): void {
 
 function disks(machine: Field, context: RuleContext): void {
   for (const disk of items(at(machine, 'disks'))) {
-    if (!isSet(disk)) context.error(disk, 'an element that is null is not allowed here');
+    if (!isSet(disk)) context.error(disk, 'a null element is not allowed here');
     const partitions = items(at(disk, 'partitions'));
     for (const partition of partitions.slice(0, -1)) {
       if (integer(at(partition, 'size')) === 0)
-        context.error(partition, 'only the last partition of a disk may be without a size');
+        context.error(partition, 'only the last partition of a disk may omit its size');
     }
   }
 }
@@ -195,7 +195,7 @@ function logging(field: Field, context: RuleContext): void {
     const endpoint = at(destination, 'endpoint');
     const parsed = url(endpoint);
     if (parsed === undefined) context.error(endpoint, 'an endpoint is required');
-    else if (parsed.host === '') context.error(endpoint, 'the endpoint names no host');
+    else if (parsed.host === '') context.error(endpoint, 'the endpoint has no host');
     else if (parsed.scheme !== 'tcp' && parsed.scheme !== 'udp')
       context.error(endpoint, 'the endpoint must begin with tcp:// or udp://');
     const format = at(destination, 'format');

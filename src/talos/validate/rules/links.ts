@@ -84,7 +84,7 @@ function wireguard(document: Field, context: RuleContext): void {
 function key(field: Field, isRequired: boolean, context: RuleContext): void {
   if (text(field) === '') {
     if (isRequired) context.error(field, 'a WireGuard key is required');
-  } else if (!isBase64Of(text(field), 32)) context.error(field, 'a WireGuard key is 32 bytes in base64');
+  } else if (!isBase64Of(text(field), 32)) context.error(field, 'a WireGuard key must be 32 bytes in base64');
 }
 
 function veth(document: Field, context: RuleContext): void {
@@ -99,8 +99,8 @@ function veth(document: Field, context: RuleContext): void {
 function interfaceName(field: Field, context: RuleContext): void {
   const name = text(field);
   if (name === '') context.error(field, 'a name is required');
-  else if (byteLength(name) > 15) context.error(field, 'the name of a link is at most 15 bytes long');
-  else if (name === '.' || name === '..') context.error(field, `${quote(name)} is not a name for a link`);
+  else if (byteLength(name) > 15) context.error(field, 'a link name must be at most 15 bytes long');
+  else if (name === '.' || name === '..') context.error(field, `${quote(name)} is not a valid link name`);
   else if (/[/:]/.test(name)) context.error(field, 'a link name must not contain / or :');
   else if (/[\s\p{C}\p{Z}]/u.test(name))
     context.error(field, 'a link name must not contain white space or control characters');

@@ -74,10 +74,10 @@ function hostname(document: Field, context: RuleContext): void {
 }
 
 function hostnameText(name: Field, context: RuleContext): void {
-  if (byteLength(text(name)) > 253) context.error(name, 'a host name is at most 253 characters long');
+  if (byteLength(text(name)) > 253) context.error(name, 'a host name must be at most 253 characters long');
   const first = text(name).split('.')[0] ?? '';
   if (first === '' || byteLength(first) > 63)
-    context.error(name, 'the first part of a host name is 1 to 63 characters long');
+    context.error(name, 'the first part of a host name must be 1 to 63 characters long');
 }
 
 const LEAST_KUBESPAN_MTU = 1280;
@@ -119,7 +119,7 @@ function resolver(document: Field, context: RuleContext): void {
   if (servers.length > 0 && servers.every((server) => protocolOf(server) !== 'Do53')) {
     context.warning(
       at(document, 'nameservers'),
-      'all nameservers are encrypted: certificates cannot be checked before the clock is set, so that time servers given by name may keep the boot waiting',
+      'all nameservers are encrypted: certificates cannot be checked before the clock is set, so time servers specified by host name may block the boot',
     );
   }
 }
@@ -201,7 +201,7 @@ function httpProbe(document: Field, context: RuleContext): void {
   if (parsed === undefined) context.error(field, 'a URL is required');
   else if (parsed.scheme !== 'http' && parsed.scheme !== 'https')
     context.error(field, 'the URL must begin with http:// or https://');
-  else if (parsed.opaque !== '' || hostnameOf(parsed) === '') context.error(field, 'the URL names no host');
+  else if (parsed.opaque !== '' || hostnameOf(parsed) === '') context.error(field, 'the URL has no host');
 }
 
 function timeSync(document: Field, context: RuleContext): void {

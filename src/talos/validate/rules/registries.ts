@@ -23,9 +23,10 @@ export const registryRules: DocumentRules = {
 
 function auth(document: Field, context: RuleContext): void {
   const has = (key: string): boolean => text(at(document, key)) !== '';
-  if (has('username') && has('identityToken')) context.error(document, 'username and identityToken exclude each other');
+  if (has('username') && has('identityToken'))
+    context.error(document, 'username and identityToken are mutually exclusive');
   if (has('auth') && (has('username') || has('identityToken')))
-    context.error(document, 'auth excludes username and identityToken');
+    context.error(document, 'auth cannot be combined with username or identityToken');
 }
 
 function mirror(document: Field, context: RuleContext): void {
@@ -107,7 +108,7 @@ function identity(document: Field, context: RuleContext): void {
   const [id, secret] = [at(document, 'clusterID'), at(document, 'clusterSecret')];
   if (text(id) === '') context.error(id, 'clusterID is required');
   if (text(secret) === '') context.error(secret, 'clusterSecret is required');
-  else if (!isBase64Of(text(secret), 32)) context.error(secret, 'clusterSecret is 32 bytes in base64');
+  else if (!isBase64Of(text(secret), 32)) context.error(secret, 'clusterSecret must be 32 bytes in base64');
 }
 
 function service(document: Field, context: RuleContext): void {
@@ -116,5 +117,5 @@ function service(document: Field, context: RuleContext): void {
   if (parsed === undefined) context.error(field, 'an endpoint is required');
   else if (!['http', 'https', 'grpc'].includes(parsed.scheme))
     context.error(field, `the endpoint must begin with http://, https:// or grpc://, not ${quote(parsed.scheme)}`);
-  else if (hostnameOf(parsed) === '') context.error(field, 'the endpoint names no host');
+  else if (hostnameOf(parsed) === '') context.error(field, 'the endpoint has no host');
 }

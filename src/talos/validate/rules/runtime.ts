@@ -26,7 +26,7 @@ export const runtimeRules: DocumentRules = {
 function environment(document: Field, context: RuleContext): void {
   for (const [name, field] of entries(at(document, 'variables'))) {
     if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name))
-      context.error(field, `${quote(name)} is not a name for an environment variable`);
+      context.error(field, `${quote(name)} is not a valid environment variable name`);
   }
 }
 
@@ -104,7 +104,7 @@ function kmsgLog(document: Field, context: RuleContext): void {
   if (parsed === undefined) context.error(field, 'a URL is required');
   else if (parsed.scheme !== 'tcp' && parsed.scheme !== 'udp')
     context.error(field, 'the URL must begin with tcp:// or udp://');
-  else if (parsed.path !== '' && parsed.path !== '/') context.error(field, 'the URL takes no path');
+  else if (parsed.path !== '' && parsed.path !== '/') context.error(field, 'the URL must not have a path');
   else if (portOf(parsed) === '') context.error(field, 'the URL needs a port');
 }
 
@@ -165,7 +165,7 @@ function sideroLink(document: Field, context: RuleContext): void {
   if (parsed === undefined) context.error(field, 'apiUrl is required');
   else if (parsed.scheme !== 'https' && parsed.scheme !== 'grpc')
     context.error(field, 'the URL must begin with https:// or grpc://');
-  else if (parsed.path !== '' && parsed.path !== '/') context.error(field, 'the URL takes no path');
+  else if (parsed.path !== '' && parsed.path !== '/') context.error(field, 'the URL must not have a path');
 }
 
 function imageVerification(document: Field, context: RuleContext): void {
@@ -209,10 +209,10 @@ function verifiers(rule: Field, context: RuleContext): void {
   const keyless = at(rule, 'keyless');
   const publicKey = at(rule, 'publicKey');
   const hasVerifier = isSet(keyless) || isSet(publicKey);
-  if (skip && deny) context.error(rule, 'skip and deny exclude each other');
+  if (skip && deny) context.error(rule, 'skip and deny are mutually exclusive');
   if ((skip || deny) && hasVerifier) context.error(rule, 'a rule that skips or denies takes no verifier');
   if (!skip && !deny && !hasVerifier) context.error(rule, 'a rule needs keyless, publicKey, skip or deny');
-  if (isSet(keyless) && isSet(publicKey)) context.error(rule, 'keyless and publicKey exclude each other');
+  if (isSet(keyless) && isSet(publicKey)) context.error(rule, 'keyless and publicKey are mutually exclusive');
   if (isSet(keyless)) {
     if (text(at(keyless, 'issuer')) === '') context.error(at(keyless, 'issuer'), 'the OIDC issuer is required');
     if (text(at(keyless, 'subject')) === '' && text(at(keyless, 'subjectRegex')) === '')

@@ -49,7 +49,7 @@ function userVolume(document: Field, context: RuleContext): void {
     default:
       context.error(
         at(document, 'volumeType'),
-        `the volume type ${quote(type)} is not for user volumes: use partition, disk or directory`,
+        `the volume type ${quote(type)} is not supported for user volumes: use partition, disk or directory`,
       );
   }
 }
@@ -79,7 +79,7 @@ function existingVolume(document: Field, context: RuleContext): void {
 function externalVolume(document: Field, context: RuleContext): void {
   const type = at(document, 'filesystemType');
   if (text(type) !== 'virtiofs') {
-    context.error(type, `the filesystem type ${quote(text(type))} is not for external volumes: use virtiofs`);
+    context.error(type, `the filesystem type ${quote(text(type))} is not supported for external volumes: use virtiofs`);
     return;
   }
   const virtiofs = at(document, 'mount', 'virtiofs');
@@ -174,7 +174,7 @@ function filesystem(field: Field, context: RuleContext): void {
   if (!allowed.includes(type)) {
     context.error(
       at(field, 'type'),
-      `the filesystem type ${quote(type)} is not for user volumes: use ${allowed.slice(1).join(' or ')}`,
+      `the filesystem type ${quote(type)} is not supported for user volumes: use ${allowed.slice(1).join(' or ')}`,
     );
     return;
   }
