@@ -37,7 +37,7 @@ test('a stick without the argument runs at every reboot when it is first in the 
 // @proves S0-45 S0-46
 test('a stick that stays as it is and what is installed are two images', () => {
   expect(bootAdvice({ primary: 'usb', media: { talos: 'v1.13.4' } }, FACTS).at(-1)).toBe(
-    'stick and ISO stay at Talos v1.13.4: they run in memory only and wait in maintenance; what is installed is v1.13.9, by the installer image of the config',
+    'stick and ISO stay at Talos v1.13.4: they run in memory only and wait in maintenance mode; the installer image in the config installs v1.13.9',
   );
 });
 

@@ -18,10 +18,10 @@ export const HALT_ARGUMENT = 'talos.halt_if_installed';
 
 /** A Talos medium never leads to maintenance mode while the disk has a config. */
 export const USB_BEHIND_DISK =
-  'A USB drive that stays in is a way back to maintenance mode only behind the disk in the boot order';
+  'An attached USB drive is a way back to maintenance mode only if it comes after the disk in the boot order';
 
 const MEDIUM_NAMES: Readonly<Record<BootMedium, string>> = {
-  disk: 'a disk that holds the image already',
+  disk: 'a disk that already contains the image',
   usb: 'a USB stick',
   pxe: 'the network (PXE)',
   http: 'the network (UEFI HTTP boot)',
@@ -88,7 +88,7 @@ function mediumCommandHint(medium: BootMedium, name: string): string {
 
 function orderAdvice(policy: BootPolicy): string {
   if (policy.persistent === true)
-    return `firmware order: ${firmwareOrder(policy).join(', then ')}, and it stays so: the machine boots from the network at every start`;
+    return `firmware order: ${firmwareOrder(policy).join(', then ')}, permanently: the machine boots from the network at every start`;
   if (mediaOf(policy).every((medium) => medium === 'disk')) return 'firmware order: disk first';
   if (mediaOf(policy).every((medium) => medium === 'redfish'))
     return 'firmware order: disk first; the BMC boots virtual media once, and the order stays as it is';
@@ -119,7 +119,7 @@ function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly 
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,
     ...(secureboot
       ? [
-          'Secure Boot refuses a bare kernel: the server must hand out the signed UKI, by an iPXE that the firmware trusts',
+          'Secure Boot refuses a bare kernel: the server must serve the signed UKI through an iPXE build that the firmware trusts',
         ]
       : []),
   ];
@@ -130,6 +130,6 @@ function recoveryAdvice({ media }: BootPolicy, { talos }: BootFacts): readonly s
   if (media === undefined) return [];
   const version = media.talos ?? talos;
   return [
-    `stick and ISO stay at Talos ${version}${media.schematic === undefined ? '' : `, schematic ${media.schematic.slice(0, 12)}`}: they run in memory only and wait in maintenance; what is installed is ${talos}, by the installer image of the config`,
+    `stick and ISO stay at Talos ${version}${media.schematic === undefined ? '' : `, schematic ${media.schematic.slice(0, 12)}`}: they run in memory only and wait in maintenance mode; the installer image in the config installs ${talos}`,
   ];
 }

@@ -89,7 +89,7 @@ const CHANGES: readonly Change[] = [
     about: has('unknown-cni'),
     severity: 'warning',
     text: 'the legacy iptables tables are removed from the kernel: a CNI that uses them instead of nftables fails',
-    before: 'Check the CNI: Ichor does not know which one this is.',
+    before: 'Check your CNI: Ichor does not know which one the cluster runs.',
   },
   {
     version: '1.12',
@@ -190,21 +190,21 @@ const CHANGES: readonly Change[] = [
     about: ISCSI,
     severity: 'warning',
     text: 'iscsi-tools has written records into /var/lib/iscsi that older releases refuse: no iSCSI or Longhorn volume attaches there',
-    before: 'Go on to v1.13.9 or later instead.',
+    before: 'Upgrade to v1.13.9 or later instead.',
   },
   {
     version: '1.13.8',
     on: (from, to) => compareVersions(from, '1.13.8') < 0 && compareVersions(to, '1.13.8') > 0,
     about: ISCSI,
     severity: 'notice',
-    text: 'its iscsi-tools refuses the iSCSI records of other releases, so that no volume attaches. This upgrade passes over it; never go back to it',
+    text: 'its iscsi-tools refuses the iSCSI records of other releases, so no volume attaches. This upgrade skips that release; never downgrade to it',
   },
   {
     version: '1.14',
     on: (from, to) => isRelease(from, '1.13.0') && isAtLeastMinor(to, '1.14'),
     about: has('etcd-of-talos'),
     severity: 'warning',
-    text: 'etcd 3.7 wants all members at 3.6.11 or later, and Talos 1.13.0 has 3.6.9',
+    text: 'etcd 3.7 requires all members at 3.6.11 or later, and Talos 1.13.0 has 3.6.9',
     before: 'Upgrade to the newest 1.13 first.',
   },
   {
@@ -232,15 +232,15 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('default-time-server'),
     severity: 'warning',
-    text: 'the default time server is asked by NTS: where TCP port 4460 is closed, or the router answers NTP itself, the boot waits for the time',
+    text: 'the default time server is queried over NTS: if TCP port 4460 is blocked, or the router intercepts NTP, the boot waits for time sync',
     before:
-      'Unless DHCP or the platform names a time server, name one in `network.timeservers`: it is asked by plain NTP.',
+      'Unless DHCP or the platform provides a time server, set one in `network.timeservers`, which uses plain NTP.',
   },
   {
     version: '1.14',
     about: has('dhcp-search-domains'),
     severity: 'warning',
-    text: 'the search domains of DHCP reach the node and every pod: with a wildcard record in such a domain, outside names resolve to it',
+    text: 'DHCP search domains apply to the node and every pod: if such a domain has a wildcard record, external names resolve to that record',
     before: 'If DHCP provides search domains, override them with `network.searchDomains`.',
   },
   {
@@ -255,7 +255,7 @@ const CHANGES: readonly Change[] = [
     about: has('stock-installer'),
     severity: 'warning',
     text: 'the installer at ghcr.io is not published any more',
-    before: 'Leave `image.installer` out: Ichor then uses the installer from the Image Factory.',
+    before: 'Remove `image.installer`: Ichor then uses the installer from the Image Factory.',
   },
   {
     version: '1.14',
@@ -316,20 +316,20 @@ const CHANGES: readonly Change[] = [
     about: has('authorizer-kubeconfig'),
     severity: 'warning',
     text: 'KubeAuthorizerConfig refuses a webhook whose connection is a KubeConfigFile',
-    before: 'Remove that authorizer before the upgrade, and add it again in the form of 1.15.',
+    before: 'Remove that authorizer before the upgrade, and add it again in the 1.15 format.',
   },
   {
     version: '1.15',
     about: has('trustd-key-usage'),
     severity: 'warning',
-    text: 'a worker with trustdCheckExtKeyUsage gets no API certificate from a control plane of 1.14',
+    text: 'a worker with trustdCheckExtKeyUsage gets no API certificate from a 1.14 control plane',
     before: 'Upgrade all control planes before such a worker.',
   },
   {
     version: '1.15',
     about: has('default-image-gc'),
     severity: 'notice',
-    text: 'the kubelet deletes unused images from 75 % disk use on, instead of 85 %',
+    text: 'the kubelet deletes unused images at 75 % disk usage, instead of 85 %',
   },
 ];
 

@@ -4,7 +4,7 @@ import { explainForeignTerm, extensionsForPackages } from './elsewhere.ts';
 // @proves S1-2
 test('a package is explained as the extension that has the same', () => {
   expect(explainForeignTerm('open-iscsi')?.text).toMatch(/on Talos it is the extension iscsi-tools\. .*read-only/);
-  expect(explainForeignTerm('wireguard-tools')?.text).toContain('the kernel of Talos has it');
+  expect(explainForeignTerm('wireguard-tools')?.text).toContain('built into the kernel');
   expect(explainForeignTerm('apt')?.text).toContain('no package manager');
 });
 

@@ -13,7 +13,7 @@ const ARCHITECTURE = 'https://docs.siderolabs.com/talos/latest/learn-more/archit
 const NOCLOUD = 'https://docs.siderolabs.com/talos/latest/platform-specific-installations/cloud-platforms/nocloud';
 
 const PACKAGES: ForeignTerm = {
-  text: 'Talos’ root file system is read-only and there is no package manager: what a node lacks comes as a system extension with its image (`image: {extensions: […]}`, `hardware:` or `features:`; `ichor explain extensions` lists them) and changes by an upgrade alone. Everything else runs as a pod.',
+  text: 'Talos’ root file system is read-only and there is no package manager. Additional host software comes as system extensions in the image (`image: {extensions: […]}`, `hardware:` or `features:`; `ichor explain extensions` lists them) and changes only with an upgrade. Everything else runs as a pod.',
   source: ARCHITECTURE,
 };
 
@@ -24,17 +24,17 @@ const SHELL: ForeignTerm = {
 
 /** The common claim that Talos ignores cloud-init holds for the metal image, but not for nocloud. */
 const CLOUD_INIT: ForeignTerm = {
-  text: 'Talos does not run cloud-init. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor the address is written under `address:`, and the machine gets its configuration over Talos’ own API.',
+  text: 'Talos does not run cloud-init. Whether it reads a cloud-init drive depends on the image: the metal image ignores it (ipconfig0, cicustom), the nocloud image reads network and machine configuration from it. With Ichor you set the address under `address:`, and the machine gets its configuration over Talos’ own API.',
   source: NOCLOUD,
 };
 
 const USERS: ForeignTerm = {
-  text: 'There are no users and no SSH on a Talos node: access is by client certificates, which `ichor talosconfig` makes.',
+  text: 'There are no users and no SSH on a Talos node: access is by client certificates, which `ichor talosconfig` creates.',
   source: ARCHITECTURE,
 };
 
 const QEMU_ARGUMENTS: ForeignTerm = {
-  text: 'Proxmox lets only root@pam with a password set a VM’s `args`, and no API token. Kernel arguments go into the image: `image: {kernelArgs: […]}`.',
+  text: 'Proxmox lets only root@pam with a password set a VM’s `args`; API tokens cannot. Kernel arguments go into the image: `image: {kernelArgs: […]}`.',
   source: 'https://github.com/proxmox/qemu-server/blob/master/src/PVE/API2/Qemu.pm',
 };
 
@@ -111,9 +111,9 @@ export function explainForeignTerm(word: string): ForeignTerm | undefined {
   const extension = Object.hasOwn(PACKAGE_EXTENSIONS, word) ? PACKAGE_EXTENSIONS[word] : undefined;
   if (extension === undefined || extension === word) return undefined;
   const answer =
-    extension === '' ? 'the kernel of Talos has it, nothing need be installed' : `the extension ${extension}`;
+    extension === '' ? 'built into the kernel, so there is nothing to install' : `the extension ${extension}`;
   return {
-    text: `${word} is a package of other systems; on Talos it is ${answer}. ${PACKAGES.text}`,
+    text: `${word} is a package on other distributions; on Talos it is ${answer}. ${PACKAGES.text}`,
     source: PACKAGES.source,
   };
 }

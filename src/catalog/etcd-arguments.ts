@@ -75,8 +75,10 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
 function imageProblems(etcd: string, talos: string): readonly EtcdProblem[] {
   const fits = isAtLeastMinor(talos, '1.14') ? isAtLeastMinor(etcd, '3.6') : !isAtLeastMinor(etcd, '3.7');
   if (fits) return [];
-  const text = `the image of etcd ${minorOf(etcd)}: Talos ${minorOf(talos)} passes arguments that it does not know`;
-  return [{ text, hint: 'Leave `cluster.etcd.image` out. etcd goes up by one minor at a time.', isCertain: true }];
+  const text = `the image of etcd ${minorOf(etcd)}: Talos ${minorOf(talos)} passes arguments that this etcd does not support`;
+  return [
+    { text, hint: 'Remove `cluster.etcd.image`. etcd must be upgraded one minor version at a time.', isCertain: true },
+  ];
 }
 
 interface Reason {
@@ -122,7 +124,7 @@ function unknown(argument: string, etcd: string | undefined, isListed: boolean):
 function conflictingFlagReason(argument: string, talos: string, etcd: string | undefined): Reason | undefined {
   if (isAtLeastMinor(talos, '1.14'))
     return argument === 'cipher-suites'
-      ? { why: 'Talos demands TLS 1.3, for which etcd accepts no cipher suites' }
+      ? { why: 'Talos requires TLS 1.3, for which etcd accepts no cipher suites' }
       : undefined;
   return argument === 'watch-progress-notify-interval' && etcd !== undefined && isAtLeastMinor(etcd, '3.6')
     ? { why: `Talos ${minorOf(talos)} sets it under its older name, and etcd refuses both together` }
@@ -137,7 +139,7 @@ const TUNED_UNTIL_1_13 =
 const TUNED_FROM_1_14 = /^(feature-gates|tls-min-version|listen-client-http-urls)$/;
 
 function reservedByTalos(argument: string, talos: string): Reason | undefined {
-  const why = 'Talos sets it itself, and refuses another value';
+  const why = 'Talos manages it and rejects overrides';
   if (ALWAYS_RESERVED.test(argument)) return { why };
   if (argument === 'watch-progress-notify-interval' && isAtLeastMinor(talos, '1.14'))
     return { why, isCertain: !isBeyondTables(talos) };

@@ -49,7 +49,7 @@ export function explain(term: string, talos: string): readonly Explanation[] {
       extension.kind === 'renamed'
         ? [extension.notice]
         : extension.kind === 'unavailable'
-          ? [`Not in Talos ${talos}: from ${extension.since} on.`]
+          ? [`Not in Talos ${talos}: added in ${extension.since}.`]
           : [];
     found.push({
       kind: 'extension',

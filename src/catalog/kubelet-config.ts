@@ -12,9 +12,9 @@ type Type =
   | 'text'
   | 'a number'
   | 'a duration such as 30s'
-  | 'a map of texts'
-  | 'a map of true and false'
-  | 'a list of texts';
+  | 'a map of strings'
+  | 'a map of booleans'
+  | 'a list of strings';
 
 const KEYS: readonly (readonly [Type, string])[] = [
   [
@@ -50,14 +50,14 @@ const KEYS: readonly (readonly [Type, string])[] = [
     shutdownGracePeriod shutdownGracePeriodCriticalPods streamingConnectionIdleTimeout syncFrequency volumeStatsAggPeriod`,
   ],
   [
-    'a map of texts',
+    'a map of strings',
     `
     cpuManagerPolicyOptions defaultPodSysctls evictionHard evictionMinimumReclaim evictionSoft evictionSoftGracePeriod kubeReserved
     qosReserved systemReserved topologyManagerPolicyOptions`,
   ],
-  ['a map of true and false', 'featureGates'],
+  ['a map of booleans', 'featureGates'],
   [
-    'a list of texts',
+    'a list of strings',
     'allowedUnsafeSysctls clusterDNS enforceNodeAllocatable preloadedImagesVerificationAllowlist tlsCipherSuites',
   ],
 ];
@@ -82,11 +82,11 @@ const TYPES = new Map<string, Type | undefined>([
 /** Explains why this key or value keeps the kubelet from starting. Undefined if no problem is known. */
 export function kubeletConfigProblem(key: string, value: unknown, talos: string): string | undefined {
   const since = SINCE[key];
-  if (since !== undefined && !isAtLeastMinor(talos, since)) return `Talos knows it from ${since} on`;
+  if (since !== undefined && !isAtLeastMinor(talos, since)) return `it requires Talos ${since} or later`;
   if (!TYPES.has(key)) {
     if (isNewerThanCatalogue(talos)) return undefined;
     const close = nearest(key, TYPES.keys());
-    return `the kubelet's configuration has no such key${close === undefined ? '' : `; it has \`${close}\``}`;
+    return `the kubelet's configuration has no such key${close === undefined ? '' : `; the closest is \`${close}\``}`;
   }
   const type = TYPES.get(key);
   // An empty value is the kubelet's own default.
@@ -105,11 +105,11 @@ function matchesType(type: Type, value: unknown): boolean {
       return typeof value === 'number' || typeof value === 'bigint';
     case 'a duration such as 30s':
       return typeof value === 'string' && /^[+-]?(0|(\d+(\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+$/.test(value);
-    case 'a map of texts':
+    case 'a map of strings':
       return isRecord(value) && Object.values(value).every((one) => typeof one === 'string');
-    case 'a map of true and false':
+    case 'a map of booleans':
       return isRecord(value) && Object.values(value).every((one) => typeof one === 'boolean');
-    case 'a list of texts':
+    case 'a list of strings':
       return Array.isArray(value) && value.every((one) => typeof one === 'string');
   }
 }

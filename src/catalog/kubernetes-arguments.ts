@@ -125,8 +125,7 @@ export function argumentProblem(
 ): ArgumentProblem | undefined {
   const certain = (why: string): ArgumentProblem => ({ why, isCertain: true });
   if (argument.startsWith('-')) return certain('write the name without dashes: Talos adds them');
-  if (RESERVED_BY_TALOS[component].includes(argument))
-    return certain('Talos sets it itself, and refuses another value');
+  if (RESERVED_BY_TALOS[component].includes(argument)) return certain('Talos manages it and rejects overrides');
   const gone = Object.entries(REMOVED_ARGUMENTS[component]).find(([, names]) => names.includes(argument));
   if (gone !== undefined)
     return isAtLeastMinor(kubernetes, gone[0])
@@ -145,7 +144,10 @@ function unknownArgument(
   const isRead = minorOf(kubernetes) === ARGUMENTS_READ_AT || !isAtLeastMinor(kubernetes, ARGUMENTS_READ_AT);
   const close = isRead ? nearest(argument, known) : oneTypoAway(argument, known);
   if (!isRead && close === undefined) return undefined;
-  return { why: `it has no such argument${close === undefined ? '' : `; it has \`${close}\``}`, isCertain: isRead };
+  return {
+    why: `no such argument exists${close === undefined ? '' : `; the closest is \`${close}\``}`,
+    isCertain: isRead,
+  };
 }
 
 /** The Kubernetes minor that removed this feature gate, or undefined if `kubernetes` still has it. */

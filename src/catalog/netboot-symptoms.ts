@@ -24,7 +24,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Put both into one network, or add a relay that forwards DHCP requests to the boot server as well.',
       },
       {
-        why: 'A firewall on the boot server, or a container without the host’s network, keeps broadcasts away',
+        why: 'A firewall on the boot server, or a container without the host’s network, blocks broadcasts',
         cure: 'Open UDP 67, 69 and 4011 and the HTTP port; run the container with `--network host`.',
       },
       {
@@ -36,7 +36,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Switch on the router’s DHCP server.',
       },
       {
-        why: 'The cable is in another card than the one that boots',
+        why: 'The cable is not plugged into the network card that boots',
         cure: 'Compare the MAC on the screen with the cluster file.',
       },
     ],
@@ -57,7 +57,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Remove option 60 from the router’s DHCP settings.',
       },
       {
-        why: 'The router names a boot file for another kind of firmware only (options 66 and 67)',
+        why: 'The router only offers a boot file for a different firmware type (options 66 and 67)',
         cure: 'Remove options 66 and 67, so that the boot server chooses the boot file.',
       },
     ],
@@ -69,10 +69,10 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'Old or vendor-modified firmware ignores the second DHCP offer',
-        cure: 'Update the firmware. Else let the router name server and file (`ichor export netboot` writes its settings), use HTTP boot, or a stick.',
+        cure: 'Update the firmware. Otherwise set the boot server and file on the router (`ichor export netboot` writes its settings), or boot over HTTP or from a USB drive.',
       },
       {
-        why: 'The answer comes after the firmware has decided',
+        why: 'The offer arrives after the firmware has stopped waiting',
         cure: 'Look for a relay or a slow link between the machine and the boot server.',
       },
     ],
@@ -83,7 +83,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['PXE-E32', 'TFTP open timeout', 'PXE-E18', 'PXE-E99', 'PXE-E12', 'ipxe.org/4c0a6035'],
     causes: [
       {
-        why: 'The firewall lets port 69 in, but not the UDP ports through which the file goes',
+        why: 'The firewall allows port 69, but not the UDP ports of the file transfer',
         cure: 'Allow UDP from the machines’ network to all high ports of the boot server, or load the helper for TFTP (nf_conntrack_tftp).',
       },
       {
@@ -91,7 +91,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Run the boot server in the host’s network.',
       },
       {
-        why: 'DHCP names another server (next-server) than the one that has the file',
+        why: 'The DHCP next-server setting does not point to the server that has the file',
         cure: 'Correct next-server on the router.',
       },
     ],
@@ -103,7 +103,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'The DHCP server names a file that the TFTP server does not have, or has under another name',
-        cure: 'Take the name out of the DHCP server’s settings, or write the one that is served.',
+        cure: 'Remove the filename from the DHCP server’s settings, or set it to a file that is served.',
       },
       {
         why: 'There is no iPXE for this kind of firmware',
@@ -113,14 +113,14 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
   {
     id: 'PXE-6',
-    title: 'The boot file is for another processor',
+    title: 'The boot file is for a different CPU architecture',
     texts: ['NBP file downloaded successfully', 'Unsupported', "can't be loaded"],
     causes: [
       {
-        why: 'A DHCP server names the same file for every machine',
+        why: 'A DHCP server offers the same file for every machine',
         cure: 'Let the DHCP server choose the boot file by option 93, or remove its boot file setting.',
       },
-      { why: 'Secure Boot refuses the file without saying so', cure: 'See PXE-11.' },
+      { why: 'Secure Boot silently rejects the file', cure: 'See PXE-11.' },
     ],
   },
   {
@@ -130,7 +130,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'The DHCP server offers the iPXE boot file to iPXE itself, which overrides the boot server’s script',
-        cure: 'Take the filename out of the router, or name the script for clients with the user class iPXE. `ichor serve netboot` overrides the router where it hears the machine or is its next-server.',
+        cure: 'Remove the filename from the router, or offer the script to clients with the user class iPXE. `ichor serve netboot` overrides the router if it receives the machine’s broadcasts or is the next-server.',
       },
     ],
   },
@@ -140,8 +140,8 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['Operation not supported', 'ipxe.org/3c', 'Permission denied', 'ipxe.org/0216eb'],
     causes: [
       {
-        why: 'This iPXE was built without HTTPS, as those for BIOS are, and the Image Factory answers nothing else',
-        cure: 'Fetch from a server in your network: `ichor serve netboot` has the images itself.',
+        why: 'This iPXE was built without HTTPS, as BIOS builds are, and the Image Factory serves only HTTPS',
+        cure: 'Fetch from a server in your network: `ichor serve netboot` serves the images itself.',
       },
       {
         why: 'The clock of the machine is wrong, so that no certificate is valid',
@@ -155,11 +155,14 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['No more network devices', 'Link:down', 'iflinkwait: command not found'],
     causes: [
       {
-        why: 'This iPXE brings drivers of its own, and none that works with the card',
+        why: 'This iPXE build uses its own drivers, and none of them works with the card',
         cure: 'Use an iPXE build that relies on the firmware’s driver: snponly.efi, undionly.kpxe.',
       },
       { why: 'The link is slow to come up (2.5 Gbit/s, STP)', cure: 'Make the port of the switch an edge port.' },
-      { why: 'An old iPXE in the card does not know a command', cure: 'Update the card, or boot by another one.' },
+      {
+        why: 'An old iPXE in the card does not know a command',
+        cure: 'Update the card’s firmware, or boot from another card.',
+      },
     ],
   },
   {
@@ -169,23 +172,23 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       { why: 'The HTTP port of the boot server is closed', cure: 'Open the port in the firewall.' },
       {
-        why: 'With matchbox: no group is for this machine, or the file of the group is not valid JSON and was skipped',
-        cure: '`ichor serve netboot --matchbox DIR` names such groups when it starts.',
+        why: 'With matchbox: no group matches this machine, or the file of the group is not valid JSON and was skipped',
+        cure: '`ichor serve netboot --matchbox DIR` reports such groups when it starts.',
       },
       {
         why: 'The router names a boot file for BIOS on another server, and UEFI cannot run it (Exec format error)',
-        cure: 'Take the filename and next-server out of the router.',
+        cure: 'Remove the filename and next-server from the router.',
       },
-      { why: 'The image of this version is not there', cure: '`ichor image download` fetches it.' },
+      { why: 'The image for this version is missing', cure: '`ichor image download` fetches it.' },
     ],
   },
   {
     id: 'PXE-11',
-    title: 'Secure Boot refuses what was fetched',
+    title: 'Secure Boot rejects the downloaded file',
     texts: ['Access Denied', 'Security Violation', 'Secure Boot Violation', 'Image verification failed'],
     causes: [
       {
-        why: 'iPXE and a bare kernel are signed by nobody whom the firmware trusts',
+        why: 'iPXE and a bare kernel are not signed with a key that the firmware trusts',
         cure: 'Write `image: { secureboot: true }` for the node: it is then given the signed image.',
       },
       {
@@ -204,7 +207,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Put the disk first. `ichor serve netboot` also sends installed nodes to their disk.',
       },
       {
-        why: 'The disk does not boot, so that the firmware goes on to the network',
+        why: 'The disk does not boot, so the firmware falls back to the network',
         cure: 'Check the disk’s boot entry in the firmware.',
       },
     ],
@@ -216,11 +219,11 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     causes: [
       {
         why: 'The MAC is mistyped in the cluster file, or the machine boots from another card',
-        cure: 'Compare with what the boot server lists.',
+        cure: 'Compare the MAC with the one that the boot server lists.',
       },
       {
         why: 'With matchbox: the group without a selector matched the machine',
-        cure: 'Give that group no image that installs.',
+        cure: 'Do not assign that group an image that installs Talos.',
       },
     ],
   },
@@ -234,7 +237,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Add the argument, which UEFI requires.',
       },
       { why: 'The machine has less than 2 GiB of memory', cure: 'Add memory.' },
-      { why: 'The initramfs is cut off, or of another version than the kernel', cure: 'Fetch both again.' },
+      { why: 'The initramfs is truncated, or its version differs from the kernel’s', cure: 'Fetch both again.' },
     ],
   },
   {
@@ -243,7 +246,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['failed to download config', 'error acquiring via platform metal'],
     causes: [
       {
-        why: 'The URL in `talos.config` names another port or address than the server has',
+        why: 'The URL in `talos.config` does not match the server’s address or port',
         cure: 'Correct the kernel line.',
       },
       { why: 'A firewall blocks the config server', cure: 'Open the port: 8443 for `ichor serve netboot --arm`.' },
@@ -251,10 +254,13 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
   {
     id: 'PXE-16',
-    title: 'Talos stops because it is installed already',
+    title: 'Talos stops because it is already installed',
     texts: ['halt_if_installed', 'already installed to disk but booted from another media'],
     causes: [
-      { why: 'A stick or an ISO is before the disk', cure: 'Remove the stick or ISO, or put the disk first.' },
+      {
+        why: 'A USB drive or an ISO is before the disk in the boot order',
+        cure: 'Remove the USB drive or ISO, or put the disk first.',
+      },
       {
         why: 'A disk holds an older installation that should be replaced',
         cure: 'Type `reinstall NAME` into the terminal of `ichor serve netboot`, or wipe the disk.',
@@ -286,7 +292,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
   {
     id: 'PXE-19',
-    title: 'Nothing boots: the network gave no system, and the disk has none',
+    title: 'Nothing boots: neither the network nor the disk provides an operating system',
     texts: [
       'No bootable device',
       'No boot device',
@@ -299,11 +305,11 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
         cure: 'Switch on PXE (Network Stack on UEFI), and put the card after the disk.',
       },
       {
-        why: 'No boot server has answered, or it was away for more than three minutes during a download',
-        cure: 'Run `ichor doctor netboot` beside the server, and restart the machine. The lines above on its screen name the step.',
+        why: 'No boot server has answered, or it was unreachable for more than three minutes during a download',
+        cure: 'Run `ichor doctor netboot` on the boot server, and restart the machine. The earlier lines on its screen show which step failed.',
       },
       {
-        why: 'The machine is not in the cluster file, and has waited its ten minutes',
+        why: 'The machine is not in the cluster file, and stopped waiting after ten minutes',
         cure: '`ichor add` lists the machine, and adds it to the cluster file.',
       },
       {

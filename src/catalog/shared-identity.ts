@@ -75,13 +75,13 @@ const MACS: ReadonlySet<string> = new Set([
 export function whySerialIsShared(serial: string): string | undefined {
   const text = normalizeSerial(serial);
   if (text === '') return 'it is empty';
-  return SERIALS.has(text) || isRepeatedCharacter(text) ? 'firmware writes it into every machine' : undefined;
+  return SERIALS.has(text) || isRepeatedCharacter(text) ? 'it is a firmware placeholder' : undefined;
 }
 
 export function whyUuidIsShared(uuid: string): string | undefined {
   const digits = uuid.toLowerCase().replaceAll(/[^0-9a-f]/g, '');
   return UUIDS.has(digits) || isRepeatedCharacter(digits) || /^(..)\1{15}$/.test(digits)
-    ? 'firmware writes it into every machine'
+    ? 'it is a firmware placeholder'
     : undefined;
 }
 

@@ -186,7 +186,7 @@ export function versionAdvice(
     findings.push({
       ...byRule('talos-prerelease'),
       message: `Talos ${tagOf(talos)} is a pre-release`,
-      hint: 'Use a release for a cluster that matters.',
+      hint: 'Use a stable release for production clusters.',
     });
   }
   if (isNewerThanCatalogue(talos)) {
@@ -233,7 +233,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
     findings.push({
       severity: distance < -1 ? 'error' : 'warning',
       rule: 'talos-downgrade',
-      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to another minor: the older Talos must understand the stored configuration, and etcd goes back by one minor at most`,
+      message: `going from Talos ${tagOf(from)} to ${tagOf(to)} is a downgrade to another minor: the older Talos must understand the stored configuration, and etcd can be downgraded by one minor at most`,
       source,
     });
   }

@@ -64,11 +64,11 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   expect(fresh.containerd).not.toContain('blockfile');
   expect(fresh.condition).toMatchObject({
     state: 'waiting',
-    message: `ryzen: containerd’s part is held back: ${SCRATCH} does not exist: \`ichor export feature kata-firecracker\` writes the pod that makes it`,
+    message: `ryzen: the containerd config is held back: ${SCRATCH} does not exist: \`ichor export feature kata-firecracker\` writes the pod that creates it`,
   });
   expect(prepared).toMatchObject({
     state: 'waiting',
-    message: expect.stringMatching(/^ryzen: containerd’s part can be applied now .*`ichor apply`/),
+    message: expect.stringMatching(/^ryzen: the containerd config can be applied now .*`ichor apply`/),
   });
   expect([unconfirmed.steps, unconfirmed.differences]).toMatchObject([
     [],
@@ -91,12 +91,12 @@ test('without its scratch file, or with a containerd.toml that disables it, the 
   expect(disabled).toMatchObject({
     state: 'waiting',
     message: expect.stringContaining(
-      'held back: /etc/cri/containerd.toml names io.containerd.snapshotter.v1.blockfile: write the file by a patch',
+      'held back: /etc/cri/containerd.toml names io.containerd.snapshotter.v1.blockfile: add a patch that writes the file',
     ),
   });
   expect(early).toMatchObject({
     state: 'failed',
-    message: expect.stringContaining('containerd’s part is on the node, but a prerequisite is missing'),
+    message: expect.stringContaining('the containerd config is on the node, but a prerequisite is missing'),
   });
 });
 

@@ -111,7 +111,7 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.11',
     arch: 'both',
     modulesNote:
-      'The module is hailo_pci and should load by itself; the README lists hailort. Not confirmed: list nothing first, then look.',
+      'The module is hailo_pci and should load by itself; the README lists hailort. This is unconfirmed: start without listing a module, and check whether it loads.',
     path: 'drivers/hailort',
   },
   {
@@ -149,7 +149,7 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     purpose: 'Tenstorrent accelerators, /dev/tenstorrent/*',
     since: '1.11',
     arch: 'both',
-    modulesNote: 'Loads by itself from Talos 1.13 on; before, list tenstorrent.',
+    modulesNote: 'The module loads automatically on Talos 1.13 and later. On older versions, list tenstorrent.',
     note: 'Needs the kernel arguments hugepagesz=1G hugepages=N.',
     path: 'drivers/tenstorrent',
   },
@@ -201,7 +201,7 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     purpose: 'USB modems and USB NICs (asix, ax88179_178a, cdc_*, qmi_wwan, option …)',
     since: '1.9',
     arch: 'both',
-    modulesNote: 'List what the device needs: option, qmi_wwan, cdc_mbim, cdc_wdm, asix, cdc_ncm …',
+    modulesNote: 'List the modules that the device needs: option, qmi_wwan, cdc_mbim, cdc_wdm, asix, cdc_ncm …',
     path: 'drivers/usb-modem',
   },
   {

@@ -66,7 +66,7 @@ export function findExtension(name: string, talos: string): ExtensionLookup {
   const renamed = RENAMED[short];
   const target = renamed === undefined ? undefined : BY_NAME.get(renamed);
   if (target !== undefined) {
-    const notice = `${short} is now ${target.name}; the schematic id depends on the name that is written`;
+    const notice = `${short} is now ${target.name}; the schematic id depends on which name you use`;
     return { kind: 'renamed', from: short, extension: target, notice };
   }
   return {

@@ -156,7 +156,7 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     since: '1.12',
     arch: 'both',
     modules: ['dm_multipath', 'dm_round-robin'],
-    modulesNote: 'From Talos 1.14 on also dm_service_time.',
+    modulesNote: 'Talos 1.14 and later also need dm_service_time.',
     services: ['ext-multipathd'],
     config: { document: 'multipathd', isRequired: false, reads: 'file /etc/multipath.conf' },
     etcFile: { name: 'multipath.conf', since: '1.14' },
@@ -199,7 +199,7 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     purpose: 'Portworx fuse module (px)',
     since: '1.13',
     arch: 'both',
-    modulesNote: 'The module is px by the upstream project; not confirmed.',
+    modulesNote: 'The upstream project calls the module px; this is unconfirmed.',
     path: 'storage/px-fuse',
   },
   {
@@ -211,7 +211,7 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     arch: 'both',
     modulesNote:
       'scsi_transport_iscsi, libiscsi_tcp, iscsi_tcp, scsi_transport_fc, dm_multipath, dm_round-robin; several are built in.',
-    note: 'Goes with iscsi-tools, multipath-tools and util-linux-tools.',
+    note: 'Use it with iscsi-tools, multipath-tools and util-linux-tools.',
     path: 'storage/trident-iscsi-tools',
   },
   {

@@ -31,7 +31,8 @@ export interface ExtensionUse {
 }
 
 /** Talos' boot waits 70 minutes for every service, then restarts the machine (`constants.BootTimeout`). */
-const NEVER_BOOTED = 'its service waits for ever, and Talos restarts a node whose boot is not done after 70 minutes';
+const NEVER_BOOTED =
+  'its service waits for ever, and Talos reboots a node that has not finished booting after 70 minutes';
 const NEVER_BOOTED_SOURCE = 'https://github.com/siderolabs/talos/issues/14373';
 
 export function lintExtensions(use: ExtensionUse): readonly CatalogFinding[] {
@@ -175,7 +176,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
     findings.push({
       severity: isBroken ? 'error' : 'warning',
       rule: 'extension-conflict',
-      message: `nfs-utils with ${toolkit} on Talos ${tagOf(talos)}: rpc-statd restarts without end, containerd's database breaks and the node is lost${isBroken ? '' : ' (seen on 1.12.0 to 1.12.2; operators keep them apart on later versions as well)'}`,
+      message: `nfs-utils with ${toolkit} on Talos ${tagOf(talos)}: rpc-statd restarts in a loop, containerd's database breaks and the node is lost${isBroken ? '' : ' (seen on 1.12.0 to 1.12.2; operators keep them apart on later versions as well)'}`,
       hint: 'Keep nfs-utils off GPU nodes; NFSv4 needs no extension.',
       source: 'https://github.com/siderolabs/talos/issues/12667',
     });
@@ -250,7 +251,7 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
       ...byRule('extension-wrong-platform'),
       // The platform only suggests bare metal, because VMs often run the metal image.
       message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${NEVER_BOOTED}`,
-      hint: `${ifVirtual === '' ? 'Take' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, take`} ${name} out of this node's image.`,
+      hint: `${ifVirtual === '' ? 'Remove' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, remove`} ${name} from this node's image.`,
       source: NEVER_BOOTED_SOURCE,
     });
   };

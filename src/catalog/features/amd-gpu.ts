@@ -10,7 +10,7 @@ const PAGES_PER_GIB = 262_144;
 
 export const AMD_GPU: FeatureDefinition = {
   name: 'amd-gpu',
-  title: 'AMD GPU: driver, microcode, memory for it',
+  title: 'AMD GPU: driver, microcode and GPU memory',
   options: {
     gttGiB: { kind: 'number', brief: 'the system memory that the GPU can use, in GiB' },
     operator: {
@@ -45,7 +45,7 @@ export const AMD_GPU: FeatureDefinition = {
   addon: amdAddon,
   inCluster: 'the AMD device plugin, or with `operator: true` ROCm’s GPU operator with driver.enable=false',
   removal: ['Remove the GPU pods first. An upgrade then removes the extension.'],
-  notes: ['The carve-out in the firmware (UMA) stays small, so that GTT can be large.'],
+  notes: ['Keep the firmware’s memory carve-out (UMA) small, so that GTT can be large.'],
   source: `${GUIDES}/amd-gpu`,
 };
 

@@ -8,7 +8,7 @@ const GUIDES = 'https://docs.siderolabs.com';
 
 export const METRICS_SERVER: FeatureDefinition = {
   name: 'metrics-server',
-  title: 'metrics-server, with serving certificates of the kubelets that it can verify',
+  title: 'metrics-server, with verifiable kubelet serving certificates',
   options: {},
   config: ({ node }) => ({ documents: [kubeletArguments(node, { 'rotate-server-certificates': 'true' })] }),
   checks: () => [{ kind: 'pods', namespace: 'kube-system', selector: 'k8s-app=metrics-server' }],
@@ -30,7 +30,7 @@ export const METRICS_SERVER: FeatureDefinition = {
 
 export const SPEGEL: FeatureDefinition = {
   name: 'spegel',
-  title: 'Spegel: nodes give one another the images that they have',
+  title: 'Spegel: peer-to-peer image sharing between nodes',
   options: {},
   // Keep image layers so that Spegel can serve them. By default Talos discards them after unpacking.
   config: () => ({ containerd: { plugins: { 'io.containerd.cri.v1.images': { discard_unpacked_layers: false } } } }),
@@ -39,18 +39,18 @@ export const SPEGEL: FeatureDefinition = {
     'its chart with spegel.containerdRegistryConfigPath=/etc/cri/conf.d/hosts, in a namespace with the pod security level privileged',
   removal: [
     'Uninstall the chart first, which cleans up the hosts directory.',
-    'Then the feature, with a reboot up to Talos 1.13.',
+    'Then remove the feature, which needs a reboot up to Talos 1.13.',
   ],
   notes: [
-    'Up to Talos 1.13 the change of containerd’s configuration takes a reboot; from 1.14 on containerd restarts by itself.',
-    'Only images that some node has already are served: the first one still needs the registry.',
+    'Up to Talos 1.13 changing containerd’s configuration requires a reboot; from 1.14 on containerd restarts by itself.',
+    'Spegel serves only images that a node already has, so the first pull still needs the registry.',
   ],
   source: `${GUIDES}/talos/latest/configure-your-talos-cluster/images-container-runtime/spegel`,
 };
 
 export const LOG_SHIPPING: FeatureDefinition = {
   name: 'log-shipping',
-  title: 'Logs of Talos’ services and of the kernel to a collector',
+  title: 'Ships Talos service logs and the kernel log to a collector',
   options: {
     services: {
       kind: 'texts',

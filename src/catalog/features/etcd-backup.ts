@@ -34,7 +34,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   title: 'Backups of etcd by a job in the cluster (talos-backup)',
   options: {
     namespace: { kind: 'text', brief: 'where the job runs; etcd-backup by default' },
-    schedule: { kind: 'text', brief: 'when the installed job runs, as for cron; every hour by default' },
+    schedule: { kind: 'text', brief: 'the cron schedule of the installed job; every hour by default' },
   },
   config: (use) => ({ documents: use.node.role === 'controlplane' ? [apiAccess(use)] : [] }),
   manifests: (use) => [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespaceOf(use) } }],
@@ -42,7 +42,7 @@ export const ETCD_BACKUP: FeatureDefinition = {
   checks: (use) => [
     {
       kind: 'unseen',
-      what: `that the job of namespace ${namespaceOf(use)} delivers: \`backup.maxAge\` watches the bucket, and \`ichor restore --rehearse\` proves a file`,
+      what: `that the job in namespace ${namespaceOf(use)} uploads backups: \`backup.maxAge\` watches the bucket, and \`ichor restore --rehearse\` verifies a backup`,
     },
   ],
   addon: ([use]) => addonOf(use),
@@ -50,9 +50,9 @@ export const ETCD_BACKUP: FeatureDefinition = {
   inCluster: `the ServiceAccount talos.dev/v1alpha1 with the role ${ROLE}, and talos-backup’s CronJob with an age public key; the private key stays outside the cluster`,
   removal: ['Remove the CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
   notes: [
-    'These backups contain only the etcd snapshot. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` after each change of them.',
+    'These backups contain only the etcd snapshot. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` whenever they change.',
     `${LAST_RELEASE} cannot upload to some stores other than AWS (XAmzContentSHA256Mismatch): write \`install: { version: ${LATER_BUILD} }\` for them.`,
-    'A CronJob stops, silently, when the cluster is sick: set `backup.maxAge`.',
+    'A CronJob stops silently when the cluster is unhealthy, so set `backup.maxAge`.',
   ],
   source: 'https://github.com/siderolabs/talos-backup',
 };
@@ -105,13 +105,13 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
     /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
       ...warning,
       message: `talos-backup cannot reach the store at ${hostname}, which is its own pod`,
-      hint: 'Write an address in `backup.s3.endpoint` that pods reach too.',
+      hint: 'Set `backup.s3.endpoint` to an address that pods can reach too.',
     },
     (install.version ?? LAST_RELEASE) === LAST_RELEASE &&
       STORES_WITHOUT_CHECKSUMS.test(hostname) && {
         ...warning,
         message: `${hostname} may refuse the uploads of talos-backup ${LAST_RELEASE} with XAmzContentSHA256Mismatch`,
-        hint: `Write \`install: { version: ${LATER_BUILD} }\`, which has another S3 client.`,
+        hint: `Write \`install: { version: ${LATER_BUILD} }\`, which uses a different S3 client.`,
       },
   ].filter((remark) => remark !== false);
 }

@@ -115,7 +115,7 @@ export interface FeatureRemark {
  * start.
  */
 export interface FeatureGate {
-  /** Display name of the withheld config, such as `containerd’s part`. */
+  /** Display name of the withheld config, such as `the containerd config`. */
   readonly what: string;
   /** Text whose presence in containerd's merged config shows that the fragment is applied. */
   readonly part: string;

@@ -124,7 +124,7 @@ describe('the key of a tailnet', () => {
 
     expect(on('2026-12-01')).toBeUndefined();
     expect(on('2026-12-20')).toContain('in 11 days');
-    expect(on('2027-01-02')).toContain('lapsed on 2026-12-31');
+    expect(on('2027-01-02')).toContain('expired on 2026-12-31');
   });
 
   test('of a key that lapses some day it is said that the day is not known', () => {
@@ -186,7 +186,7 @@ describe('Kata with Firecracker', () => {
 
     expect(text).toContain('/usr/local/bin/containerd-shim-kata-v2');
     expect(text).toContain('no official extension has it');
-    expect(text).toContain('mounts that noexec');
+    expect(text).toContain('mounts noexec');
     expect(text).toContain('containerd does not wait for user volumes');
   });
 

@@ -21,7 +21,7 @@ const NAME = 'kata-firecracker';
 
 export const KATA_FIRECRACKER: FeatureDefinition = {
   name: NAME,
-  title: 'Kata Containers with Firecracker on a snapshotter of block devices',
+  title: 'Kata Containers with Firecracker on a block device snapshotter',
   options: {
     snapshotter: {
       kind: 'text',
@@ -54,19 +54,19 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
     uses[0] !== undefined && snapshotterOf(uses[0]) === 'blockfile' ? [scratchFileDaemonSet(uses[0])] : [],
   addon: firecrackerAddon,
   notDone: [
-    'Firecracker itself: no official extension has it, and the stock handlers are Cloud Hypervisor and, from Talos 1.14 on, QEMU. It takes an installer of your own (`image: {installer: …}`) with an extension that has /usr/local/bin/firecracker; below /var it does not start on Talos 1.14, which mounts that noexec',
-    'blockfile, unless `install: true` does both: a patch that writes /etc/cri/containerd.toml as that very Talos version ships it, without blockfile among its disabled_plugins; and the scratch file, by the pod that `ichor export feature kata-firecracker` writes',
-    'devmapper: the thin pool, there at every boot before containerd starts',
+    'Firecracker itself: no official extension has it, and the stock handlers are Cloud Hypervisor and, from Talos 1.14 on, QEMU. You need a custom installer (`image: {installer: …}`) with an extension that has /usr/local/bin/firecracker. The binary cannot run from /var, which Talos 1.14 mounts noexec',
+    'for blockfile without `install: true`, two steps. Patch /etc/cri/containerd.toml to the file that this exact Talos version ships, with blockfile removed from disabled_plugins. Then create the scratch file with the pod from `ichor export feature kata-firecracker`',
+    'for devmapper, the thin pool, which must exist at every boot before containerd starts',
   ],
   removal: [
     'Remove the pods that use the RuntimeClass first.',
-    'Then containerd’s part, with a reboot up to Talos 1.13, then the feature with an upgrade, then the scratch file and its volume.',
+    'Then remove the containerd config (a reboot up to Talos 1.13), the feature (an upgrade), and finally the scratch file and its volume.',
   ],
   notes: [
-    'The order matters: containerd does not come up, and so the node does not, with devmapper without its pool, or with a scratch_file that is missing. The part is held back until all is there; the next `ichor apply` then brings it, with a reboot of the node up to Talos 1.13 (`--confirm NODE`), and a restart of containerd from 1.14 on. It never sets scratch_file: without it a missing scratch file only keeps kata-fc pods from starting.',
-    'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file lies on EPHEMERAL, which is always there before.',
+    'The order matters: if the devmapper pool or a configured scratch_file is missing, neither containerd nor the node starts. Ichor holds back the containerd config until the prerequisites exist; the next `ichor apply` then applies it, with a reboot of the node up to Talos 1.13 (`--confirm NODE`), and a restart of containerd from 1.14 on. Ichor never sets scratch_file, so a missing scratch file only keeps kata-fc pods from starting.',
+    'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file is on EPHEMERAL, which is always mounted first.',
     'The long-running container of the scratch pod must not mount the volume, or Talos cannot unmount it.',
-    'discard_unpacked_layers is set to false: a second snapshotter unpacks the same layers again, the pause image too, which has to be pulled again.',
+    'discard_unpacked_layers is set to false: a second snapshotter unpacks the same layers again. This includes the pause image, which must be pulled again.',
     'Kata’s shim is /usr/local/bin/containerd-shim-kata-v2, its own configuration /usr/local/share/kata-containers/configuration.toml; Firecracker’s is configuration-fc.toml beside it.',
     'After each upgrade of Talos compare your patched containerd.toml with the new shipped one.',
   ],
@@ -160,7 +160,7 @@ function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
   if (snapshotter === undefined) return undefined;
   const firecracker: GateCondition = {
     path: '/usr/local/bin/firecracker',
-    todo: 'no official extension has it, so name an installer that does (`image: {installer: …}`)',
+    todo: 'no official extension has it, so specify an installer that does (`image: {installer: …}`)',
   };
   const own: readonly GateCondition[] =
     snapshotter === 'blockfile'
@@ -169,17 +169,17 @@ function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
             path: `${blockfileRoot(use)}/scratch`,
             todo:
               addonInstallOptions(use.options) === undefined
-                ? `\`ichor export feature ${NAME}\` writes the pod that makes it`
-                : '`ichor apply` makes it',
+                ? `\`ichor export feature ${NAME}\` writes the pod that creates it`
+                : '`ichor apply` creates it',
           },
           {
             path: MAIN_CONFIG,
             lacks: pluginOf(snapshotter),
-            todo: 'write the file by a patch, as this Talos ships it, without that line among disabled_plugins',
+            todo: 'add a patch that writes the file as this Talos version ships it, with that entry removed from disabled_plugins',
           },
         ]
       : [{ path: `/dev/mapper/${textOption(use.options, 'pool') ?? ''}`, todo: 'create the thin pool' }];
-  return { what: 'containerd’s part', part: pluginOf(snapshotter), until: [firecracker, ...own] };
+  return { what: 'the containerd config', part: pluginOf(snapshotter), until: [firecracker, ...own] };
 }
 
 function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
@@ -194,7 +194,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
   if (node.isPatched('scratch_file'))
     return [
       error(
-        `a patch of \`${node.name}\` sets scratch_file: when that file is missing, containerd does not come up, and so the node does not`,
+        `a patch of \`${node.name}\` sets scratch_file: when that file is missing, neither containerd nor the node starts`,
         `Remove scratch_file, and create ${blockfileRoot(use)}/scratch directly. If that file is missing, only kata-fc pods fail to start.`,
       ),
     ];
@@ -234,7 +234,7 @@ function scratchFileDaemonSet(use: FeatureUse): ReturnType<NonNullable<FeatureDe
   };
   return {
     name: 'scratch.yaml',
-    use: `makes ${root}/scratch, 10 GiB that take no room before they are used: \`kubectl apply -f\``,
+    use: `creates ${root}/scratch, a sparse 10 GiB file: \`kubectl apply -f\``,
     document: {
       apiVersion: 'apps/v1',
       kind: 'DaemonSet',

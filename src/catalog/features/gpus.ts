@@ -67,9 +67,9 @@ export const NVIDIA: FeatureDefinition = {
   inCluster:
     'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by feature.node.kubernetes.io/pci-0300_10de.present',
   removal: [
-    'Pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
-    '`default` next, with a restart: without the extension that runtime does not exist.',
-    'Then the extensions with an upgrade.',
+    'Remove the pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
+    'Next remove `default` and restart, because that runtime does not exist without the extension.',
+    'An upgrade then removes the extensions.',
   ],
   source: `${GUIDES}/nvidia-gpu`,
 };

@@ -42,12 +42,12 @@ export const KUBE_VIP: FeatureDefinition = {
           use: 'for the VIP of the control planes',
           document,
         })),
-  inCluster: 'kube-vip on every control plane; until it runs, nobody has the address',
+  inCluster: 'kube-vip on every control plane; until it runs, no node holds the VIP',
   removal: [
-    'kube-vip first, then Talos’ own VIP comes with the config of the control planes: for some seconds nobody has the address.',
+    'Remove kube-vip first. The control plane config then enables Talos’ own VIP; the address is unreachable for a few seconds.',
   ],
   notes: [
-    'The address is `network.vip`. It works on a link with layer 2 only, and never on that of a tailnet.',
+    'The address is `network.vip`. It requires a layer 2 link, so it does not work on a tailnet.',
     'kube-vip is installed before the pod network, as soon as the first API server answers. Nodes do not need the VIP until then.',
   ],
   source: 'https://github.com/kube-vip/kube-vip',

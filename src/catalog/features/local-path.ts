@@ -31,7 +31,7 @@ export const LOCAL_PATH: FeatureDefinition = {
       {
         ...byRule('local-path-volume'),
         message: `\`${use.node.name}\` has no volume \`${name}\`: the provisioner would store pod volumes on EPHEMERAL and fill it up`,
-        hint: `Write \`volumes: {${name}: {size: …, disk: …}}\` on the node or its class, or name another one: \`volume: NAME\`.`,
+        hint: `Write \`volumes: {${name}: {size: …, disk: …}}\` on the node or its class, or select another volume: \`volume: NAME\`.`,
         option: 'volume',
       },
     ];
@@ -55,13 +55,13 @@ export const LOCAL_PATH: FeatureDefinition = {
   files: localPathFiles,
   addon: localPathAddon,
   inCluster:
-    'local-path-provisioner, its namespace with the pod security level privileged: its helper pods use hostPath',
+    'local-path-provisioner, in a namespace with the pod security level privileged: its helper pods use hostPath',
   removal: [
-    'Volumes of pods first: what is on them is lost, unless their StorageClass has reclaimPolicy Retain.',
-    'Then the provisioner, then the volume of the node, on which everything else stays until it is wiped.',
+    'Delete the persistent volumes first: their data is lost, unless their StorageClass has reclaimPolicy Retain.',
+    'Then remove the provisioner and the node’s volume, which keeps any remaining data until it is wiped.',
   ],
   notes: [
-    'Start the provisioner only when the volume is ready and mounted: before that the provisioner makes its directories on /var and fills the system disk.',
+    'Start the provisioner only when the volume is ready and mounted: before that the provisioner creates its directories on /var and fills the system disk.',
     'The provisioner has no quotas, so one pod can fill the node’s whole volume.',
   ],
   source: 'https://docs.siderolabs.com/kubernetes-guides/csi/local-storage',
@@ -71,8 +71,8 @@ function lintIgnoredNamespace(use: FeatureUse): readonly FeatureRemark[] {
   const wants = addonInstallOptions(use.options);
   if (wants === undefined || (wants.manifests ?? wants.chart) !== undefined) return [];
   if (namespaceOf(use) === 'local-path-storage') return [];
-  const message = '`namespace` does not move what `install` installs: the published manifest names local-path-storage';
-  const hint = 'Remove `namespace`, or name manifests of your own under `install`.';
+  const message = '`namespace` has no effect on `install`: the published manifest hard-codes local-path-storage';
+  const hint = 'Remove `namespace`, or list your own manifests under `install`.';
   return [{ ...byRule('no-effect'), message, hint, option: 'namespace' }];
 }
 

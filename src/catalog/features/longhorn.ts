@@ -39,7 +39,7 @@ export const LONGHORN: FeatureDefinition = {
   files: (uses) => [
     {
       name: 'values.yaml',
-      use: 'lets Longhorn’s chart take the disk that each node names in its annotation, and keeps it on nodes with its extensions',
+      use: 'makes Longhorn use the disk in each node’s annotation, and run only on nodes that have its extensions',
       document: chartValues(uses),
     },
     {
@@ -81,13 +81,13 @@ export const LONGHORN: FeatureDefinition = {
   inCluster:
     'Longhorn, in a namespace with the pod security level privileged, with defaultSettings.createDefaultDiskLabeledNodes=true',
   removal: [
-    'Volumes of pods first: their data is lost.',
-    'Then Longhorn, by its own uninstall job, which needs the setting deleting-confirmation-flag; its CRDs remain.',
-    'Then the extensions with an upgrade. What Longhorn has written to the volume or folder of each node stays until that is wiped.',
+    'Delete the persistent volumes first: their data is lost.',
+    'Then remove Longhorn with its own uninstall job, which needs the setting deleting-confirmation-flag; its CRDs remain.',
+    'An upgrade then removes the extensions. Longhorn’s data stays in each node’s volume or folder until you wipe it.',
   ],
   notes: [
     'Wait between nodes until every volume is healthy again.',
-    'The kubelet is told to clear unused images from 70 % on: at 85 % the node has DiskPressure, and Longhorn then uses none of its disks.',
+    'The kubelet is configured to delete unused images at 70 % disk usage: at 85 % the node has DiskPressure, and Longhorn then uses none of its disks.',
   ],
   source: 'https://longhorn.io/docs/latest/advanced-resources/os-distro-specific/talos-linux-support/',
 };

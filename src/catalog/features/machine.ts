@@ -11,7 +11,7 @@ const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main';
 
 export const NUT_CLIENT: FeatureDefinition = {
   name: 'nut-client',
-  title: 'Switch off when the UPS runs dry (NUT)',
+  title: 'Shut down when the UPS battery runs low (NUT)',
   options: {
     ups: { kind: 'text', brief: 'the UPS and its NUT server: rack@10.0.9.5', isRequired: true },
     username: { kind: 'text', brief: 'the user on the NUT server', isRequired: true },
@@ -36,7 +36,7 @@ export const NUT_CLIENT: FeatureDefinition = {
     { kind: 'unseen', what: 'that the UPS is on line, which its log shows: ichor logs NODE ext-nut-client' },
   ],
   removal: ['The config document is removed first, then an upgrade removes the extension.'],
-  notes: ['Talos knows one way to switch off: SHUTDOWNCMD is /sbin/poweroff.'],
+  notes: ['SHUTDOWNCMD is /sbin/poweroff, the only shutdown command on Talos.'],
   source: `${EXTENSIONS}/power/nut-client`,
 };
 
@@ -143,7 +143,9 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
         hint: `Write \`${name}: [https://mirror.example]\`.`,
         option: 'mirrors',
       })),
-  checks: () => [{ kind: 'unseen', what: 'that images come by the mirrors, which the log of each mirror shows' }],
+  checks: () => [
+    { kind: 'unseen', what: 'that images are pulled through the mirrors, which the log of each mirror shows' },
+  ],
   removal: ['The config documents are removed: images come from their own registries again.'],
   notes: [
     'A mirror that lives in the cluster cannot serve the images that the cluster needs to come up: leave skipFallback off.',

@@ -50,7 +50,7 @@ function checkInstall(
       message: `Ichor does not install the part of \`${name}\` that runs in the cluster`,
       hint:
         inCluster === undefined
-          ? 'This feature has no add-on: leave `install` out.'
+          ? 'This feature has no add-on: remove `install`.'
           : `Install the add-on by GitOps or by hand: ${inCluster}.`,
       option: 'install',
     },
@@ -84,7 +84,7 @@ function wrongValue(
     return {
       severity: 'error',
       rule: 'secret-as-text',
-      message: `\`${path}\` is in the file as plain text`,
+      message: `\`${path}\` is in the cluster file as plain text`,
       hint: 'Write a reference: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}. If this file was ever committed, change the secret.',
       option: name,
     };
@@ -106,7 +106,7 @@ function wrongValue(
 
 const EXPECTED = {
   text: 'text',
-  texts: 'text, or a list of texts',
+  texts: 'a string or a list of strings',
   boolean: 'true or false',
   number: 'a number',
   secret: 'a reference: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}',

@@ -15,7 +15,7 @@ const CLASS = 'proxmox';
 
 export const PROXMOX_CSI: FeatureDefinition = {
   name: 'proxmox-csi',
-  title: 'Volumes of pods as disks of Proxmox VE (proxmox-csi-plugin)',
+  title: 'Persistent volumes on Proxmox VE disks (proxmox-csi-plugin)',
   options: {
     tokenId: { kind: 'text', brief: 'API token of the driver: kubernetes-csi@pve!csi', isRequired: true },
     token: { kind: 'secret', brief: 'the secret of the API token', isRequired: true, sample: 'sample-of-a-rehearsal' },
@@ -80,15 +80,15 @@ export const PROXMOX_CSI: FeatureDefinition = {
   beforeRemoval: { provisioner: PROVISIONER },
   inCluster: `proxmox-csi-plugin in the namespace ${NAMESPACE}, with the pod security level privileged, and its Secret with the API token`,
   removal: [
-    'Volumes of pods first: the disks of a StorageClass with reclaimPolicy Delete go with them.',
-    'Then the driver and its Secret. Disks that are left are called vm-9999-pvc-… in Proxmox, belong to no VM, and stay there also when the cluster is gone.',
-    'Then the feature: labels and kubelet argument go from the config.',
+    'Delete the persistent volumes first: with reclaimPolicy Delete, their disks are deleted too.',
+    'Then remove the driver and its Secret. Leftover disks are named vm-9999-pvc-… in Proxmox, belong to no VM, and outlive the cluster.',
+    'Then remove the feature, which drops its labels and kubelet argument from the config.',
   ],
   notes: [
     'The token needs VM.Audit, VM.Config.Disk, Datastore.Allocate, Datastore.AllocateSpace and Datastore.Audit.',
     'A VM that has moved to another host keeps the zone of the old one: correct `proxmox: {node: …}`.',
-    'The SCSI controller of the VMs must be VirtIO SCSI or VirtIO SCSI single, and a VM takes 24 volumes.',
-    `A new cluster needs the token again: \`keep: {secrets: [${NAMESPACE}/${SECRET}]}\` saves it where it is not in the file.`,
+    'The SCSI controller of the VMs must be VirtIO SCSI or VirtIO SCSI single, and a VM can attach at most 24 volumes.',
+    `A new cluster needs the token again: \`keep: {secrets: [${NAMESPACE}/${SECRET}]}\` preserves it if it is not in the cluster file.`,
   ],
   source: 'https://github.com/sergelogvinov/proxmox-csi-plugin/blob/main/docs/install.md',
 };
@@ -116,7 +116,7 @@ function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('proxmox-csi-host'),
       message: `the Proxmox host of \`${node.name}\` is not known, so the CSI driver cannot start on that node`,
-      hint: 'Write `proxmox: {node: HOST}` on the node or its class, or leave the node out: `nodes: […]`.',
+      hint: 'Write `proxmox: {node: HOST}` on the node or its class, or exclude the node with `nodes: […]`.',
     });
   if (Boolean(options['install']) && urlOf(use) === undefined)
     remarks.push({

@@ -5,7 +5,7 @@ import { KVM, lintNestedVirtualisation, OTHER_KERNEL, ownKernelProof } from './v
 
 const RUNTIME_REMOVAL = [
   'Remove the pods that use the RuntimeClass first.',
-  'Then the feature, with an upgrade for the extension. The RuntimeClass stays behind: delete it.',
+  'Then remove the feature; an upgrade removes the extension. The RuntimeClass stays behind: delete it.',
 ];
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/container-runtime';
 
@@ -27,7 +27,10 @@ export const KATA: FeatureDefinition = {
     proof: ownKernelProof('kata'),
   }),
   removal: RUNTIME_REMOVAL,
-  notes: ['Pods with hostNetwork or privileged are not supported.', 'Handler kata-qemu only from Talos 1.14 on.'],
+  notes: [
+    'Pods with hostNetwork or privileged are not supported.',
+    'The kata-qemu handler requires Talos 1.14 or later.',
+  ],
   source: `${EXTENSIONS}/kata-containers`,
 };
 
@@ -50,10 +53,10 @@ export const GVISOR: FeatureDefinition = {
 
 /** Runtimes that need only an extension and a RuntimeClass. */
 export const PLAIN_RUNTIMES: readonly FeatureDefinition[] = [
-  plainRuntime('spin', 'WebAssembly by Spin', 'wasmtime-spin-v2'),
-  plainRuntime('wasmedge', 'WebAssembly by WasmEdge'),
-  plainRuntime('crun', 'The runtime crun'),
-  plainRuntime('youki', 'The runtime youki'),
+  plainRuntime('spin', 'WebAssembly with Spin', 'wasmtime-spin-v2'),
+  plainRuntime('wasmedge', 'WebAssembly with WasmEdge'),
+  plainRuntime('crun', 'The crun runtime'),
+  plainRuntime('youki', 'The youki runtime'),
 ];
 
 function plainRuntime(name: string, title: string, className: string = name): FeatureDefinition {

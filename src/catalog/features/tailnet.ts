@@ -52,8 +52,8 @@ export function lintOperator({ options }: FeatureUse): readonly FeatureRemark[] 
   const server = textOption(options, 'loginServer');
   if (server !== undefined && !/\.tailscale\.com(:\d+)?\/?$/.test(server))
     return error(
-      'Tailscale’s operator makes its keys by Tailscale’s own API, which a Headscale server does not have',
-      'Leave `operator` out; `routes: cluster` lets the tailnet reach pods and services through the nodes.',
+      'Tailscale’s operator creates its keys through the Tailscale API, which a Headscale server does not have',
+      'Remove `operator`; `routes: cluster` lets the tailnet reach pods and services through the nodes.',
     );
   return options['install'] === undefined || options['install'] === false
     ? error('`operator` requires `install`, which is not set', 'Write `install: true`.')

@@ -26,12 +26,12 @@ export const TAILSCALE: FeatureDefinition = {
     acceptDNS: { kind: 'boolean', brief: 'lets Tailscale configure DNS; false by default' },
     authOnce: { kind: 'boolean', brief: 'logs in only when the node has no Tailscale state; true by default' },
     oauth: { kind: 'boolean', brief: 'confirms that `authKey` is the secret of an OAuth client' },
-    expires: { kind: 'text', brief: 'the day on which the key expires, so that Ichor warns before it' },
+    expires: { kind: 'text', brief: 'the day on which the key expires, so that Ichor warns in advance' },
     operator: {
       kind: 'map',
       brief: 'with `install`, also installs the Tailscale operator: {clientId: …, clientSecret: a secret reference}',
     },
-    port: { kind: 'number', brief: 'UDP port; any when absent' },
+    port: { kind: 'number', brief: 'UDP port; chosen automatically by default' },
     extraArgs: { kind: 'texts', brief: 'more arguments of `tailscale up`' },
     environment: ENVIRONMENT_OPTION,
   },
@@ -55,14 +55,14 @@ export const TAILSCALE: FeatureDefinition = {
   ],
   addon: tailnetAddon,
   removal: [
-    'Services and Ingresses of the operator first, then the operator, where it is installed.',
+    'If the operator is installed, remove its Services and Ingresses first, then the operator.',
     'Delete the device in the tailnet: it stays there otherwise.',
     'The config document is removed first, then an upgrade removes the extension.',
   ],
   notes: [
-    'TS_AUTH_ONCE is set: the extension would log in at every start, and an expired key would break the next boot. State is on EPHEMERAL: wiping that makes a new device.',
+    'TS_AUTH_ONCE is set, because the extension would otherwise log in at every start, and an expired key would break the next boot. State is on EPHEMERAL: wiping it registers a new device.',
     'kubelet and etcd are bound to network.subnet, so that the tailnet’s address does not become the node’s.',
-    'Tagged keys that are approved beforehand are right for nodes: the node key of an untagged device lapses (180 days by default) and the node drops off.',
+    'Use tagged, pre-approved keys for nodes: the node key of an untagged device expires (180 days by default) and the node drops off.',
     'MagicDNS (100.100.100.100) belongs last among the nameservers: it answers only while Tailscale runs, which must itself resolve names to come up.',
   ],
   source: 'https://github.com/siderolabs/extensions/tree/main/network/tailscale',
@@ -137,7 +137,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('ts-hostname-shared'),
       message: `${cluster.featureNodeCount} nodes would all be called \`${String(options['hostname'])}\` in the tailnet, so Tailscale appends -1, -2 …`,
-      hint: 'Leave `hostname` out: each node then goes by its own name.',
+      hint: 'Remove `hostname`: each node then uses its own name.',
       option: 'hostname',
     });
   if (cluster.subnet === undefined && !node.isPatched('validSubnets'))
@@ -153,7 +153,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       severity: 'error',
       rule: 'ts-key-kind',
-      message: 'the secret of an OAuth client makes keys only for tagged devices, and there are no `tags`',
+      message: 'an OAuth client secret can create keys only for tagged devices, but `tags` is not set',
       option: 'oauth',
     });
   return remarks;
@@ -170,7 +170,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
         ...byRule('ts-accept-own'),
         message:
           'nodes that accept routes and advertise the cluster’s networks would send the cluster’s traffic through the tailnet',
-        hint: 'Take `acceptRoutes` out, or advertise other networks.',
+        hint: 'Remove `acceptRoutes`, or advertise other networks.',
         option: 'acceptRoutes',
       },
     ];
@@ -181,7 +181,7 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
     {
       ...byRule('ts-routes-part'),
       message: `the routes cover some of the cluster’s networks, but not ${missing.join(' and ')}`,
-      hint: 'Write `routes: cluster`: pods and services, as the spec has them.',
+      hint: 'Set `routes: cluster` to advertise the pod and service networks of the cluster file.',
       option: 'routes',
     },
   ];
@@ -201,8 +201,8 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
   });
   if (/^(tskey-api-|hskey-api-)/.test(key))
     return wrong(
-      'gives an API token, not an auth key',
-      'Make an auth key: reusable or one-off, tagged, approved beforehand.',
+      'is an API token, not an auth key',
+      'Create a tagged, pre-approved auth key, either reusable or one-off.',
     );
   const server = textOption(options, 'loginServer');
   const isHeadscale = server !== undefined && !/\.tailscale\.com(:\d+)?\/?$/.test(server);
@@ -214,8 +214,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
         )
       : undefined;
   }
-  if (key.startsWith('hskey-'))
-    return wrong('gives a key of a Headscale server', 'Name the server: loginServer: https://…');
+  if (key.startsWith('hskey-')) return wrong('is a Headscale key', 'Specify the server: loginServer: https://…');
   if (key.startsWith('tskey-client-')) {
     if (options['oauth'] === true) {
       return key.includes('ephemeral=false')
@@ -224,20 +223,20 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
             severity: 'warning',
             rule: 'ts-key-kind',
             message:
-              'the OAuth secret makes keys for ephemeral devices: the node is forgotten when it is away for a while',
+              'the OAuth secret creates keys for ephemeral devices: the tailnet removes the node after it has been offline for a while',
             hint: 'End the secret with ?ephemeral=false&preauthorized=true.',
             option: 'authKey',
           };
     }
     return wrong(
-      'gives the secret of an OAuth client, which can do far more than join',
-      'Make an auth key; or, to use the OAuth client on purpose, write `oauth: true` and `tags`.',
+      'is an OAuth client secret, which allows far more than joining the tailnet',
+      'Create an auth key; or, to use the OAuth client on purpose, write `oauth: true` and `tags`.',
     );
   }
   if (key.startsWith('tskey-')) return undefined;
   return wrong(
     'is not a Tailscale auth key (tskey-auth-…)',
-    'Check the reference; for Headscale name the server: loginServer: https://…',
+    'Check the reference; for Headscale, specify the server: loginServer: https://…',
   );
 }
 
@@ -253,8 +252,8 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
     rule: 'ts-key-expires',
     message:
       days < 0
-        ? `the Tailscale key lapsed on ${expires}: no new node can join with it, and none that loses its state`
-        : `the Tailscale key lapses in ${days} days, on ${expires}`,
+        ? `the Tailscale key expired on ${expires}: new nodes, and nodes that lose their state, cannot join with it`
+        : `the Tailscale key expires in ${days} days, on ${expires}`,
     hint: 'Create a new key, store it where `authKey` points, and update `expires`.',
     option: 'expires',
   };

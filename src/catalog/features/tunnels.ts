@@ -59,8 +59,8 @@ export const NEWT: FeatureDefinition = {
       ? [
           {
             ...byRule('newt-shared'),
-            message: `${cluster.nodesSharing('id')} nodes would use one site of Pangolin: only one of them is connected at a time`,
-            hint: 'Name one node: nodes: [NAME].',
+            message: `${cluster.nodesSharing('id')} nodes would share one Pangolin site: only one of them is connected at a time`,
+            hint: 'Select one node: nodes: [NAME].',
             option: 'id',
           },
         ]
@@ -100,8 +100,8 @@ export const ZEROTIER: FeatureDefinition = {
       ? [
           {
             ...byRule('zerotier-shared-identity'),
-            message: `${cluster.nodesSharing('identity')} nodes would have one identity: ZeroTier treats them as a single roaming device`,
-            hint: 'Leave `identity` out: each node makes its own.',
+            message: `${cluster.nodesSharing('identity')} nodes would share one identity: ZeroTier treats them as a single roaming device`,
+            hint: 'Remove `identity`: each node then generates its own.',
             option: 'identity',
           },
         ]
@@ -184,7 +184,7 @@ export const NEBULA: FeatureDefinition = {
       ? [
           {
             ...byRule('nebula-shared-identity'),
-            message: `${cluster.nodesSharing('cert')} nodes would have one certificate, and so one address in the network`,
+            message: `${cluster.nodesSharing('cert')} nodes would share one certificate, and so one address in the network`,
             hint: 'Give each node its own `cert` and `key`, under its `features`.',
             option: 'cert',
           },
@@ -210,7 +210,7 @@ export const BIRD: FeatureDefinition = {
   }),
   checks: () => [{ kind: 'unseen', what: 'that its sessions are Established' }],
   removal: REMOVAL,
-  notes: ['It restarts, and drops its sessions, on every change.'],
+  notes: ['BIRD restarts and drops its sessions on every config change.'],
   source: `${EXTENSIONS}/bird2`,
 };
 

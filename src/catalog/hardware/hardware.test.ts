@@ -76,7 +76,7 @@ test('the AMD NPU has no extension and says that it is a matter of the cluster; 
   const npu = findHardware('amd-npu');
   expect(npu.kind === 'exact' && npu.profile.extensions).toEqual([]);
   expect(npu.kind === 'exact' && npu.profile.notes?.join(' ')).toMatch(
-    /No Talos extension exists.*matter of the cluster/,
+    /No Talos extension exists.*in-cluster software/,
   );
   const gpu = findHardware('amd-gpu');
   expect(gpu.kind === 'exact' && gpu.profile.inCluster).toMatch(/ROCm/);

@@ -76,7 +76,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     checks: [{ kind: 'pci-driver', vendor: '8086', classes: ['0300'], driver: 'i915' }, RENDER_NODE],
     notes: [
       'From Talos 1.9 on the driver is in the extension: without it the GPU is gone.',
-      'i915.enable_guc=3 is an option.',
+      'You can optionally set i915.enable_guc=3.',
     ],
     inCluster: 'Intel device plugin or DRA driver.',
     source: `${EXTENSIONS}/tree/main/drm/i915`,
@@ -189,7 +189,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     extensions: [],
     detect: { pci: [{ vendor: '1022', products: ['1502', '17f0'] }] },
     notes: [
-      'No Talos extension exists, and the kernel has its driver (DRM_ACCEL_AMDXDNA) off up to Talos 1.14: a container alone cannot reach it. Support is a matter of the cluster (ROCm, Ryzen AI) once the kernel has the driver.',
+      'No Talos extension exists, and the kernel driver (DRM_ACCEL_AMDXDNA) is disabled up to Talos 1.14, so containers cannot use the NPU. Once the kernel has the driver, support depends on in-cluster software (ROCm, Ryzen AI).',
     ],
     source: 'https://github.com/siderolabs/pkgs',
   },
@@ -227,7 +227,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     checks: NVIDIA_CHECKS,
     inCluster: NVIDIA_IN_CLUSTER,
     notes: [
-      '580 is the last driver for them, so only the proprietary modules of the LTS branch fit from Talos 1.12 on.',
+      '580 is the last driver for these cards, so Talos 1.12 and later need the proprietary modules of the LTS branch.',
     ],
     source: NVIDIA_GUIDE,
   },
@@ -303,7 +303,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     title: 'Chelsio T3 to T6',
     extensions: ['chelsio-drivers', 'chelsio-firmware'],
     detect: { pci: [{ vendor: '1425', classes: ['0200'] }] },
-    notes: ['Driver and firmware are in the extensions: the boot image must be of the schematic too.'],
+    notes: ['Driver and firmware are in the extensions: the boot image must be built from the same schematic.'],
     source: EXTENSIONS,
   },
   {
@@ -340,7 +340,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     extensions: ['hailort'],
     detect: { pci: [{ vendor: '1e60', products: ['2864'] }] },
     checks: [{ kind: 'file', path: '/dev/hailo0' }],
-    notes: ['HailoRT in the container must have the version of the driver.'],
+    notes: ['HailoRT in the container must match the driver version.'],
     source: EXTENSIONS,
   },
   {

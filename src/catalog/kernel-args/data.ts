@@ -9,8 +9,8 @@ const AMD = 'https://docs.siderolabs.com/talos/latest/configure-your-talos-clust
 export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'talos.platform',
-    meaning: 'What Talos runs on (metal, nocloud, aws, …): decides where configuration and network come from.',
-    default: 'put there by the image',
+    meaning: 'The platform (metal, nocloud, aws, …), which determines where configuration and network come from.',
+    default: 'set by the image',
     isEnforced: true,
     source: TALOS,
   },
@@ -28,7 +28,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'talos.config.early',
-    meaning: 'As talos.config.inline, read before the platform.',
+    meaning: 'Like talos.config.inline, but read before the platform’s config.',
     since: '1.11',
     source: TALOS,
   },
@@ -46,7 +46,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
       source: TALOS,
     }),
   ),
-  { key: 'talos.hostname', meaning: 'Host name, weaker than that of platform and configuration.', source: TALOS },
+  { key: 'talos.hostname', meaning: 'Host name. The platform and the machine config override it.', source: TALOS },
   { key: 'talos.shutdown', meaning: 'halt or poweroff: what a shutdown does.', default: 'poweroff', source: TALOS },
   { key: 'talos.network.interface.ignore', meaning: 'Never configure this link; repeatable.', source: TALOS },
   {
@@ -59,10 +59,10 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'talos.halt_if_installed',
     meaning:
-      'When booted from other media while the disk holds Talos, waits and says so every 30 seconds. It does not stop a blank machine.',
+      'When booted from other media while the disk holds Talos, Talos waits and prints a message every 30 seconds. It does not stop a blank machine.',
     default: '1 on ISO images',
     since: '1.8',
-    note: 'Removed with -talos.halt_if_installed: the ISO then boots on with the configuration on the disk. There is no key to press.',
+    note: 'Remove it with -talos.halt_if_installed: the ISO then continues to boot with the configuration on the disk. There is no key to press.',
     source: TALOS,
   },
   { key: 'talos.events.sink', meaning: 'host:port to which the node sends its events.', source: TALOS },
@@ -95,7 +95,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   { key: 'talos.auditd.disabled', meaning: '1 turns auditd off.', default: '0', since: '1.10', source: TALOS },
   {
     key: 'talos.unified_cgroup_hierarchy',
-    meaning: 'Chose cgroup v1.',
+    meaning: 'Selected cgroup v1 in older releases.',
     until: '1.9',
     note: 'Ignored from 1.10 on: remove it.',
     source: TALOS,
@@ -112,28 +112,28 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     key: 'ip',
     meaning:
       'Address of one link: client:server:gateway:mask:host:device:autoconf:dns0:dns1:ntp, or device:dhcp. The device may be enx<mac>.',
-    note: 'Weaker than platform and configuration.',
+    note: 'The platform and the machine config override it.',
     source: TALOS,
   },
-  { key: 'bond', meaning: 'A bond: name:slaves:options:mtu. Goes with ip=.', source: TALOS },
+  { key: 'bond', meaning: 'A bond: name:slaves:options:mtu. Use it with ip=.', source: TALOS },
   { key: 'vlan', meaning: 'One VLAN: name:parent. Several need configuration or META 0xa.', source: TALOS },
   {
     key: 'net.ifnames',
-    meaning: '0 names links eth0, eth1, … instead of by where they sit.',
+    meaning: '0 names links eth0, eth1, … instead of by their bus location.',
     default: '1',
     note: 'Their order may change on machines with several cards: select links by MAC.',
     source: TALOS,
   },
   {
     key: 'init_on_alloc',
-    meaning: '1 zeroes memory when it is given out.',
-    default: '1 up to Talos 1.13; on by the kernel itself later',
+    meaning: '1 zeroes memory when it is allocated.',
+    default: '1 up to Talos 1.13; enabled in the kernel after that',
     note: 'Removing it changes nothing; init_on_alloc=0 turns it off.',
     source: KERNEL,
   },
   {
     key: 'init_on_free',
-    meaning: '1 zeroes memory when it is given back; costs more than init_on_alloc.',
+    meaning: '1 zeroes memory when it is freed; costs more than init_on_alloc.',
     default: 'off',
     source: KERNEL,
   },
@@ -183,7 +183,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'enforcing',
-    meaning: '1: SELinux refuses instead of reporting; experimental on Talos.',
+    meaning: '1: SELinux denies violations instead of only logging them; experimental on Talos.',
     default: '0',
     source: TALOS,
   },
@@ -226,7 +226,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     note: 'Not needed on Talos.',
     source: KERNEL,
   },
-  { key: 'intel_iommu', meaning: 'on: Intel IOMMU.', default: 'on by the kernel of Talos', source: KERNEL },
+  { key: 'intel_iommu', meaning: 'on: Intel IOMMU.', default: 'enabled in the Talos kernel', source: KERNEL },
   {
     key: 'amd_iommu',
     meaning:
@@ -270,7 +270,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     meaning: 'How many huge pages to reserve at boot. 2 MiB pages are better set by sysctl vm.nr_hugepages.',
     source: KERNEL,
   },
-  { key: 'default_hugepagesz', meaning: 'Size of huge pages when a program names none.', source: KERNEL },
+  { key: 'default_hugepagesz', meaning: 'Size of huge pages when a program specifies none.', source: KERNEL },
   { key: 'i915.enable_guc', meaning: 'Which firmware of Intel graphics to load; 3 is all.', source: KERNEL },
   {
     key: 'i915.force_probe',
@@ -281,7 +281,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'amdgpu.gttsize',
     meaning: 'System memory that an AMD GPU may use, in MiB.',
-    note: 'Deprecated from Linux 6.18 (Talos 1.12) on for ttm.pages_limit.',
+    note: 'Deprecated since Linux 6.18 (Talos 1.12) in favour of ttm.pages_limit.',
     source: AMD,
   },
   { key: 'ttm.pages_limit', meaning: 'System memory that GPUs may use, in pages of 4 KiB: GiB × 262144.', source: AMD },
@@ -310,7 +310,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   { key: 'preempt', meaning: 'none, voluntary or full pre-emption.', since: '1.13', source: KERNEL },
   {
     key: 'BOOTIF',
-    meaning: 'The MAC of the card that was booted from, put there by pxelinux and iPXE; Talos does not use it.',
+    meaning: 'The MAC of the card that was booted from, set by pxelinux and iPXE; Talos does not use it.',
     source: 'https://ipxe.org',
   },
   { key: 'systemd.unified_cgroup_hierarchy', meaning: 'No meaning on Talos.', note: 'Remove it.', source: TALOS },
@@ -337,7 +337,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'em.events_url',
-    meaning: 'Where the platform equinixMetal is told of events; put there by the platform.',
+    meaning: 'The URL to which events are reported on equinixMetal; set by the platform.',
     source: TALOS,
   },
 ];

@@ -114,7 +114,7 @@ function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
     // The kernel has thousands of arguments and silently ignores unknown ones, so report only likely typos.
     const guess = isTalos ? nearest(key, BY_KEY.keys()) : oneTypoAway(key, BY_KEY.keys());
     if (!isTalos && guess === undefined) return [];
-    const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is not known here`;
+    const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is unknown to Ichor`;
     return [
       {
         ...byRule('kernel-arg-unknown'),
@@ -173,7 +173,7 @@ function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
     {
       ...byRule('gtt-sizes-differ'),
       message: `amdgpu.gttsize=${mib} is ${mib / 1024} GiB and ttm.pages_limit=${pages} is ${pages / 262_144} GiB: they must be the same size`,
-      hint: `ttm.pages_limit=${mib * 256} goes with amdgpu.gttsize=${mib}.`,
+      hint: `ttm.pages_limit=${mib * 256} matches amdgpu.gttsize=${mib}.`,
       source: BY_KEY.get('ttm.pages_limit')?.source ?? '',
     },
   ];

@@ -90,7 +90,7 @@ export function describeProbe(probe: Probe): string {
     case 'file-content':
       return `${probe.path} says ${probe.content}`;
     case 'watchdog':
-      return `${probe.device} is active, and resets the machine after ${probe.timeout} without Talos`;
+      return `${probe.device} is active, and resets the machine if Talos hangs for ${probe.timeout}`;
     case 'pci-driver':
       return `a PCI device of vendor ${probe.vendor} is bound to the driver ${probe.driver}`;
     case 'link':
@@ -122,12 +122,12 @@ export function describeProbe(probe: Probe): string {
     case 'pods':
       return `pods ${probe.selector} in ${probe.namespace} are Running`;
     case 'unseen':
-      return `not seen by Ichor: ${probe.what}`;
+      return `not verified by Ichor: ${probe.what}`;
   }
 }
 
 function describeCondition({ path, lacks }: GateCondition): string {
-  return lacks === undefined ? `${path} exists` : `${path} does not name ${lacks}`;
+  return lacks === undefined ? `${path} exists` : `${path} does not contain ${lacks}`;
 }
 
 export function isClusterProbe(probe: Probe): probe is ClusterProbe {

@@ -56,7 +56,7 @@ test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
   async (image) => {
     for (const args of [['check'], ['runbook', 'box']])
       expect(await run(`${METAL}, boot: { primary: usb }${image}`, ...args)).toContain(
-        'only behind the disk in the boot order',
+        'only if it comes after the disk in the boot order',
       );
   },
 );

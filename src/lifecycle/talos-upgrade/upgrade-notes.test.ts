@@ -100,7 +100,7 @@ test.each([
   ['1.13.7 → 1.13.8', 'iscsi-tools', /^warning .*no iSCSI or Longhorn volume attaches.*\n$/],
   ['1.13.9 → 1.13.8', 'iscsi-tools', /^warning .*no iSCSI or Longhorn volume attaches.*\n$/],
   ['1.13.8 → 1.13.7', 'iscsi-tools', /^warning .*older releases refuse.*\n$/],
-  ['1.13.7 → 1.13.9', 'iscsi-tools', /^notice .*passes over it.*\n$/],
+  ['1.13.7 → 1.13.9', 'iscsi-tools', /^notice .*skips that release.*\n$/],
   ['1.13.8 → 1.13.9', 'iscsi-tools', /^$/],
   ['1.13.7 → 1.13.8', 'zfs', /^$/],
   ['1.12.4 → 1.12.5', 'multipath-tools', /^warning .*do not work/],

@@ -6,7 +6,7 @@ const W1 = 'w-1: { role: worker';
 
 describe('arguments of Kubernetes', () => {
   test.each([
-    ['machine: { kubelet: { extraArgs: { config: /x } } }', 'Talos sets it itself'],
+    ['machine: { kubelet: { extraArgs: { config: /x } } }', 'Talos manages it'],
     ['machine: { kubelet: { extraArgs: { pod-infra-container-image: x } } }', 'Kubernetes 1.35'],
     ['machine: { kubelet: { extraArgs: { --v: "4" } } }', 'without dashes'],
     ['machine: { kubelet: { extraArgs: { feature-gates: "A=true,AppArmor=true" } } }', 'AppArmor'],
@@ -16,12 +16,12 @@ describe('arguments of Kubernetes', () => {
       'machine: { kubelet: { extraArgs: { node-labels: "!node.kubernetes.io/exclude-from-external-load-balancers" } } }',
       '{$patch: delete}',
     ],
-    ['machine: { kubelet: { extraConfig: { maxpods: 200 } } }', 'it has `maxPods`'],
+    ['machine: { kubelet: { extraConfig: { maxpods: 200 } } }', 'the closest is `maxPods`'],
     ['machine: { kubelet: { extraConfig: { maxPods: "200" } } }', 'the value must be a number, but is "200"'],
-    ['machine: { kubelet: { extraConfig: { systemReserved: { cpu: 1 } } } }', 'must be a map of texts'],
+    ['machine: { kubelet: { extraConfig: { systemReserved: { cpu: 1 } } } }', 'must be a map of strings'],
     ['machine: { kubelet: { extraConfig: { shutdownGracePeriod: 60 } } }', 'a duration such as 30s'],
-    ['machine: { kubelet: { extraConfig: { defaultPodSysctls: { a: b } } } }', 'from 1.14 on'],
-    ['cluster: { apiServer: { extraArgs: { etcd-servers: x } } }', 'Talos sets it itself'],
+    ['machine: { kubelet: { extraConfig: { defaultPodSysctls: { a: b } } } }', 'Talos 1.14 or later'],
+    ['cluster: { apiServer: { extraArgs: { etcd-servers: x } } }', 'Talos manages it'],
     ['cluster: { apiServer: { extraArgs: { feature-gates: "KMSv2=true" } } }', 'KMSv2'],
     [
       'cluster: { apiServer: { extraArgs: { runtime-config: "api/beta=true,networking.k8s.io/v1alpha1=false" } } }',
@@ -42,7 +42,7 @@ describe('arguments of Kubernetes', () => {
     ] as const;
 
     expect(await lintWith(misspelt)).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('it has `oidc-issuer-url`') },
+      { severity: 'warning', message: expect.stringContaining('the closest is `oidc-issuer-url`') },
     ]);
     expect(rules((await load(spoiled(...older) + misspelt)).findings)).toEqual(['error argument-refused']);
   });
