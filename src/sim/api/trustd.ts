@@ -12,7 +12,7 @@ export function trustdRoutes(simulation: Simulation, machine: string): (router: 
         if (token !== simulation.view(machine).machine.run?.config?.facts.secrets.trustdToken)
           throw new ConnectError('invalid token', Code.Unauthenticated);
         if (csr.length === 0) throw new ConnectError('failed to decode CSR', Code.InvalidArgument);
-        throw new ConnectError('the simulator signs no requests', Code.Unimplemented);
+        throw new ConnectError('the simulator does not sign CSRs', Code.Unimplemented);
       },
     });
   };

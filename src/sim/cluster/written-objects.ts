@@ -43,7 +43,7 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   const sent = withoutStringData(parseBody(body));
   const name = path.name ?? textAt(sent, 'metadata', 'name');
   if (cluster === undefined || name === undefined || (!isRecord(sent) && !Array.isArray(sent)))
-    return { kind: 'refused', why: 'the body is no object with a name' };
+    return { kind: 'refused', why: 'the body is not an object with a name' };
   const namespace = path.kind.isNamespaced ? (path.namespace ?? 'default') : undefined;
   const key = keyOf(path.kind, namespace, name);
   const before = cluster.kubernetes.written[key];

@@ -66,7 +66,7 @@ export async function runIpxe(url: string, machine: IpxeMachine): Promise<IpxeOu
 }
 
 async function runScript(run: Run, first: string, depth: number): Promise<IpxeOutcome> {
-  if (depth > DEEPEST_CHAIN) throw new Error('scripts chain to each other without end');
+  if (depth > DEEPEST_CHAIN) throw new Error('scripts chain to each other in an endless loop');
   for (let text = first; ;) {
     const outcome = await runLines(run, text, depth);
     if (outcome.kind !== 'replace') return outcome;
@@ -179,7 +179,7 @@ function runOnSettings({ settings }: Run, name: string, [first = '', second]: re
   if (name === 'iseq') return first === second;
   if (name === 'inc') settings[first] = String(Number(settings[first] ?? 0) + 1);
   else if (name === 'clear') settings[first] = '';
-  else throw new Error(`iPXE of 2019 knows no command ${JSON.stringify(name)}`);
+  else throw new Error(`the 2019 build of iPXE has no command ${JSON.stringify(name)}`);
   return true;
 }
 

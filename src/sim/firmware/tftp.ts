@@ -25,7 +25,7 @@ export async function fetchTftp(errand: TftpFetchOptions): Promise<Buffer> {
   const size = await ask(errand, ['tsize', '0'], probeSize);
   const content = await ask(errand, [], receiveBlocks);
   if (content.length === size) return content;
-  throw new Error(`PXE-E23: ${errand.file} has ${content.length} bytes, and its server said ${size}`);
+  throw new Error(`PXE-E23: ${errand.file} has ${content.length} bytes, but the server announced ${size}`);
 }
 
 type PacketHandler<T> = (packet: Buffer, answer: (packet: Buffer) => void) => T | undefined;

@@ -4,32 +4,32 @@ import type { Behaviour } from '../behaviours.ts';
 export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'disks',
-    what: 'Disks, system disk, discovered volumes and volume statuses, from partition tables with real offsets and sizes. Partitions of an MBR are block devices only.',
+    what: 'Disks, the system disk, discovered volumes and volume statuses are derived from partition tables with real offsets and sizes. MBR partitions appear only as block devices.',
     mark: 'read in source',
     source: 'siderolabs/talos block controllers; the recorded nodes had no disks',
   },
   {
     name: 'volumes',
-    what: 'Declared volumes are found by label, grown once per boot, made in the order and on the disk that Talos takes, and fail with its texts; a failed one keeps those behind it waiting.',
+    what: 'Declared volumes are found by label and grown once per boot. Their order of creation, choice of disk and error messages match Talos. A failed volume blocks the volumes after it.',
     mark: 'read in source',
     source:
       'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go',
   },
   {
     name: 'encryption-keys',
-    what: 'An encrypted partition opens with a key that it has, and only then gets the other keys of the config. Each key can be written; STATE and whole disks have no keys.',
+    what: "An encrypted partition must open with one of its existing keys before the config's other keys are added. Adding a key never fails. STATE and whole disks have no keys.",
     mark: 'read in source',
     source: 'siderolabs/talos 1.13.9 internal/pkg/encryption/encryption.go',
   },
   {
     name: 'volumes-in-use',
-    what: 'A volume whose document is taken away is released at once: no simulated pod holds it; a fault rule on BlockDeviceWipe simulates one that does. Promotable volumes of 1.14, LVM and RAID are not simulated.',
+    what: 'A volume is released as soon as its document is removed, because no simulated pod uses it. A fault rule on BlockDeviceWipe simulates a volume in use. LVM, RAID and the promotable volumes of 1.14 are not simulated.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
   {
     name: 'block-device-wipe',
-    what: 'BlockDeviceWipe refuses what a volume uses, and drops the partition when asked to.',
+    what: 'BlockDeviceWipe rejects a device that a volume uses, and drops the partition on request.',
     mark: 'read in source',
     source: 'siderolabs/talos 1.13.9 internal/app/storaged/server.go; secondaries are not simulated',
   },
@@ -61,19 +61,19 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'failed-installer',
-    what: 'An installer of LifecycleService that fails while it copies has deleted the previous image. From 1.14 on it exits with 7.',
+    what: 'If a LifecycleService installer fails while copying, the previous image is already deleted. From 1.14 on, the installer exits with code 7.',
     mark: 'recorded',
     source: 'seen on real Talos 1.14.1 with systemd-boot',
   },
   {
     name: 'unstarted-installer',
-    what: 'An upgrade whose image is not in the store logs its start and the error of the call, and leaves the disk alone. Real Talos also ends so when the caller leaves before the installer runs; the simulated installer runs at once.',
+    what: 'An upgrade whose image is not in the store logs its start and the error of the call, and leaves the disk alone. Real Talos does the same if the caller disconnects before the installer runs; the simulated installer runs at once.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/lifecycle; the cancelled call was seen on real Talos 1.14.1',
   },
   {
     name: 'foreign-disks',
-    what: 'Disks may hold LVM, Ceph, ZFS, Windows, Linux or another Talos, which the machine then boots; blkid names those that Talos knows.',
+    what: 'A disk can hold LVM, Ceph, ZFS, Windows, Linux, or another Talos that the machine then boots. blkid identifies the formats that Talos knows.',
     mark: 'read in source',
     source: 'siderolabs/go-blockdevice blkid; the partition layouts of the other systems are assumed',
   },

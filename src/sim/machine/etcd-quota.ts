@@ -30,6 +30,6 @@ export function corruptMember(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster && memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined)
-    throw new IchorError('invalid-input', `${turn.name} is no member of etcd`);
+    throw new IchorError('invalid-input', `${turn.name} is not an etcd member`);
   updateCluster(turn, { ...cluster, etcd: { ...cluster.etcd, corrupt: [member.id] } });
 }

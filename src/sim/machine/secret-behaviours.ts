@@ -6,19 +6,19 @@ const CONTROLLERS = 'siderolabs/talos internal/app/machined/pkg/controllers';
 export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'worker-trust',
-    what: "A worker gets its certificate, and the CAs that it accepts clients of, from trustd: at boot, and when its CAs or token change. It needs trustd's one token.",
+    what: 'A worker gets its certificate and its trusted client CAs from trustd, at boot and when its CAs or token change. Its token must match the single token that trustd accepts.',
     mark: 'read in source',
     source: `${CONTROLLERS}/secrets/api.go; internal/app/trustd/main.go`,
   },
   {
     name: 'trustd-token',
-    what: 'trustd answers another token with Unauthenticated, before it looks at the request.',
+    what: 'trustd rejects a wrong token with Unauthenticated before it reads the request.',
     mark: 'read in source',
     source: 'siderolabs/talos pkg/grpc/middleware/auth/basic/token.go; internal/app/trustd/internal/reg/reg.go',
   },
   {
     name: 'kubernetes-secrets',
-    what: 'A changed Kubernetes secret restarts all static pods; a changed CA or bootstrap token also the kubelet. An API server trusts what it was started with.',
+    what: 'A changed Kubernetes secret restarts all static pods. A changed CA or bootstrap token also restarts the kubelet. An API server trusts the CAs and keys that it started with.',
     mark: 'read in source',
     source: `${CONTROLLERS}/k8s/control_plane_static_pod.go, kubelet_service.go`,
   },
@@ -30,19 +30,19 @@ export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'etcd-ca',
-    what: 'A member of etcd keeps the CA of its start. It is down while its config, or most of its peers, have another one.',
+    what: 'An etcd member keeps the CA that it started with. It is down while its config or most of its peers have a different CA.',
     mark: 'read in source',
     source: `${CONTROLLERS}/etcd/pki.go; etcd client/pkg/transport/listener.go`,
   },
   {
     name: 'secrets-key',
-    what: 'A Secret is stored with the first key of the API server that writes it, also when it is unchanged. A server without that key cannot read it.',
+    what: 'A Secret is encrypted with the first key of the API server that writes it, even if the Secret is unchanged. A server without that key cannot read it.',
     mark: 'read in source',
     source: 'kubernetes/apiserver pkg/storage/etcd3/store.go GuaranteedUpdate',
   },
   {
     name: 'cluster-secret',
-    what: 'Nodes with different cluster secrets still find each other, and pods keep the API when its CA changes. On Talos neither is so.',
+    what: 'Nodes with different cluster secrets still discover each other, and pods keep their API access when its CA changes. Neither is true on real Talos.',
     mark: 'assumed',
     source: 'discovery, the traffic of KubeSpan and the processes of pods are not simulated',
   },

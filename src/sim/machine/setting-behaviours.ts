@@ -15,13 +15,13 @@ export const SETTING_BEHAVIOURS = [
   },
   {
     name: 'kubelet-restarts-api-server',
-    what: "A kubelet of another minor restarts its node's API server.",
+    what: "Changing the kubelet's minor version restarts the node's API server.",
     mark: 'assumed',
     source: 'seen on Talos 1.14.1 from Kubernetes 1.33 to 1.34; assumed for other minors',
   },
   {
     name: 'stored-config-unknown',
-    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine stays in its boot, without an API.',
+    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine hangs during boot, without an API.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/config/acquire.go (loadFromDisk)',
   },

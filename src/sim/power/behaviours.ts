@@ -10,7 +10,7 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'redfish',
-    what: 'A BMC shows a new power state late, demands its ETag, refuses `On` while on, and wants the protocol of an image named.',
+    what: 'A BMC reports a new power state after a delay, requires its ETag, rejects `On` while the machine is on, and requires the transfer protocol of an image.',
     mark: 'read in source',
     source: 'openstack/ironic redfish/power.py and redfish/boot.py, which work around it',
   },
@@ -22,7 +22,7 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'bmc-vendors',
-    what: 'On request a BMC refuses a cipher suite with `invalid role`, has no free session, takes its UEFI disk as selector 0x24 (Supermicro), or has the serial number in `SKU` and no USB target (Dell).',
+    what: 'Optional quirks make a BMC reject a cipher suite with `invalid role`, run out of sessions, use selector 0x24 for its UEFI disk (Supermicro), or report the serial number in `SKU` and lack a USB target (Dell).',
     mark: 'read in source',
     source: 'openstack/ironic drivers/modules/ipmitool.py; bmc-toolbox/bmclib fixtures/dell',
   },
@@ -36,6 +36,6 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
     name: 'plugs-pikvm-amt',
     what: 'Shelly, Tasmota, PiKVM and Intel AMT answer as their documentation says. Wake-on-LAN and `acRestore` always work.',
     mark: 'assumed',
-    source: 'no device and no emulator was at hand',
+    source: 'no device or emulator was available',
   },
 ];

@@ -36,7 +36,7 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
         async ask(question) {
           const { hostname } = new URL(question.url);
           if (mayAsk(hostname)) return ask(question);
-          throw new Error(`${hostname} is not on this computer, and simulated machines ask nobody else`);
+          throw new Error(`${hostname} is not on this computer, and simulated machines contact no other host`);
         },
         print: (line) => onConsole(name, line),
       }).catch((reason: unknown) => {

@@ -116,7 +116,7 @@ async function onlyMessage(
   const request = first !== undefined && more.length === 0 ? first : Buffer.concat(chunks);
   const length = lengthOfFrame(request, maxMessageBytes);
   if (length === undefined || request.length !== PREFIX_BYTES + length)
-    throw new ConnectError('not exactly one message was sent', Code.Internal);
+    throw new ConnectError('expected exactly one request message', Code.Internal);
   return fromBinary(schema, request.subarray(PREFIX_BYTES));
 }
 
