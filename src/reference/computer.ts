@@ -7,12 +7,12 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     '`kubernetes:NAMESPACE` keeps locks, journals and boot records in [a shared store](../guide/replicas.md). Default: `files`.',
   'ICHOR_STORE_KUBECONFIG, ICHOR_STORE_CONTEXT': "The kubeconfig and context of that store's API server.",
   'KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, ICHOR_STORE_ACCOUNT':
-    "The shared store's API server in a pod, and an optional other directory for the service account's `token` and `ca.crt`. Used if `ICHOR_STORE_KUBECONFIG` is not set.",
+    "The shared store's API server in a pod, and optionally a different directory for the service account's `token` and `ca.crt`. Used if `ICHOR_STORE_KUBECONFIG` is not set.",
   ICHOR_STORE_LEASE:
     'The seconds after which an unresponsive process loses its clusters and locks in the shared store. Default: 75.',
   ICHOR_VOLUME:
     'With a shared store: the directory that outlives the pod, for `STATE/snapshots/` and `STATE/bundles/`.',
-  ICHOR_WORLD_STORE: 'As `ICHOR_STORE`, for simulated machines, which ignore that variable.',
+  ICHOR_WORLD_STORE: 'Like `ICHOR_STORE`, for simulated machines, which ignore that variable.',
   ICHOR_UI_TOKEN: 'The token of the web view, in place of a new one at each start. It is not printed.',
   JOURNAL_STREAM:
     'Set by systemd. Under systemd or in a pod, `ichor watch` prints no token, since it would stay in the logs.',
@@ -29,7 +29,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'GIT_SSH_COMMAND, GIT_SSH': 'The SSH command for fetching the GitOps repository, and for `ichor watch --git`.',
   'ICHOR_GIT_USERNAME, ICHOR_GIT_PASSWORD, ICHOR_GIT_PASSWORD_FILE':
     'The HTTPS login of `ichor watch --git`. The file is read again for each fetch.',
-  PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl`, `ipmitool` and the programs that the file names.',
+  PATH: 'Where Ichor finds `helm`, `git`, `kubectl`, `talosctl`, `ipmitool` and the programs that the cluster file specifies.',
   'XDG_STATE_HOME, XDG_CACHE_HOME, XDG_CONFIG_HOME, XDG_RUNTIME_DIR':
     'Where Ichor keeps [its files](records.md#on-this-computer).',
   'HOME, USERPROFILE, APPDATA': 'Your home and config directories.',
@@ -48,7 +48,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'You lose the history, and a boot server forgets its leases and armed nodes.',
   ],
   'STATE/CLUSTER/records/': [
-    'What `ichor watch` must remember across a restart.',
+    'The state that `ichor watch` keeps across restarts.',
     '`ichor watch` may send an alert again, or retry a commit that has failed.',
   ],
   'STATE/CLUSTER/sent-settings.json': [

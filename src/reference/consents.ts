@@ -14,12 +14,12 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
   'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
   'destroy:CLUSTER': [
-    'Ending the whole cluster by `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
+    'Destroying the whole cluster with `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
   ],
   'destroy:CLUSTER/system-disks': [
     "The same, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
   ],
-  'skip:way-back/NODE': ['A wipe although Ichor cannot show that the machine comes back in maintenance mode.'],
+  'skip:way-back/NODE': ['A wipe although Ichor cannot verify that the machine will come back in maintenance mode.'],
   'reboot:NODE': [
     'A reboot for a changed setting or for new hardware of its VM, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',
@@ -30,7 +30,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   ],
   'start:NODE': ['`apply` powers the machine on, although it may be a node that was shut down on purpose.'],
   'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
-  'interrupt:SECRET': ['What `ichor rotate SECRET` interrupts or revokes. `interrupt:all` is for `ichor rotate all`.'],
+  'interrupt:SECRET': [
+    'The interruptions and revocations that `ichor rotate SECRET` causes. `interrupt:all` is for `ichor rotate all`.',
+  ],
   'overwrite:secrets': ['A rotation on simulated machines, which rewrites the real bundle.'],
   'forget:KEY': ['Deleting an old Secrets key, such as `key2`, that snapshots unknown to Ichor may need.'],
   'install:NODE': [
@@ -48,7 +50,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'forget:member/NAME': [
-    'Dropping a dead etcd member: one whose name a worker now has, or, in a restore, one that is not in the file.',
+    'Dropping a dead etcd member: one whose name a worker now has, or, in a restore, one that is not in the cluster file.',
     'member/NAME',
   ],
   'downgrade:NODE': ['An earlier patch release of Talos or Kubernetes than the node runs.'],
@@ -58,18 +60,20 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
     'manifests',
   ],
-  'remove:addon/NAME': ['Removing an add-on that the file no longer names.', 'NAME'],
+  'remove:addon/NAME': ['Removing an add-on that is no longer in the cluster file.', 'NAME'],
   'adopt:addon/NAME': [
-    "Taking over an add-on from its current owner. The file's version and values replace the running ones.",
+    "Taking over an add-on from its current owner. The cluster file's version and values replace the running ones.",
   ],
   'downgrade:addon/NAME': ['Installing an older version of an add-on than the running one.'],
   'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
   'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
-  'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the file's `gates`."],
+  'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the cluster file's `gates`."],
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
-  'overwrite:etcd': ['Setting a running cluster back to a backup. All that Kubernetes has stored since is lost.'],
+  'overwrite:etcd': ['Restoring a backup over a running cluster. Everything that Kubernetes has stored since is lost.'],
   'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
-  'adopt:NODE': ['Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the file.'],
+  'adopt:NODE': [
+    'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',
+  ],
   'publish:HOST': ['Submitting a schematic with addresses or secrets to a public Image Factory.', 'HOST'],
 };

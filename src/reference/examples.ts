@@ -5,10 +5,10 @@ export type Example = readonly [line: string, purpose: string];
 /** Examples by command name. */
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   init: [
-    ['ichor init --discover --subnet 10.0.4.0/24', 'Write a file for the waiting machines of a subnet'],
+    ['ichor init --discover --subnet 10.0.4.0/24', 'Write a cluster file for the machines waiting in a subnet'],
     [
       'ichor init --name home --subnet 10.0.4.0/24 --workers 2',
-      'Write a file for three control planes and two workers',
+      'Write a cluster file for three control planes and two workers',
     ],
   ],
   check: [
@@ -17,11 +17,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   discover: [
     ['ichor discover --subnet 10.0.4.0/24', 'Scan a subnet, without a cluster file'],
-    ['ichor discover --write', 'Write the current DHCP leases into the file'],
+    ['ichor discover --write', 'Write the current DHCP leases into the cluster file'],
   ],
   add: [
     ['ichor add w-3', 'Add the only waiting machine as w-3'],
-    ['ichor add', 'List the machines that wait at the boot server'],
+    ['ichor add', 'List the machines waiting at the boot server'],
     ['ichor add w-3 --address 10.0.4.113 --disk nvme', 'Add the waiting machine as w-3'],
   ],
   render: [
@@ -45,13 +45,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor status --watch', 'Keep the view up to date'],
   ],
   watch: [
-    ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters of a folder'],
+    ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters in a folder'],
     ['ichor watch --webhook ntfy=env:NTFY_URL', 'Send alerts to the topic in that variable'],
     ['ichor watch --apply --git https://git.example/ops', 'Apply each commit of a repository'],
   ],
   ui: [
     ['ichor ui', 'Show the cluster of cluster.yaml in a browser'],
-    ['ichor ui clusters --listen 0.0.0.0:9751 --tls-cert tls.crt --tls-key tls.key', 'Show a fleet to others'],
+    ['ichor ui clusters --listen 0.0.0.0:9751 --tls-cert tls.crt --tls-key tls.key', 'Share the web view of a fleet'],
   ],
   logs: [
     ['ichor logs cp-1', 'List the logs of a node'],
@@ -90,18 +90,18 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   runbook: [['ichor runbook w-1', 'Print the page for w-1']],
   wipe: [['ichor wipe w-1 data --confirm erase:w-1/u-data', 'Erase and recreate the volume data']],
   'backup create': [
-    ['ichor backup', 'Back up to the place that the cluster file names'],
+    ['ichor backup', 'Back up to the destination in the cluster file'],
     ['ichor backup --to s3://backups/home', 'Back up to a bucket'],
   ],
   'backup list': [['ichor backup list', 'List all backups with their age']],
   'backup verify': [['ichor backup verify backups/home-2026-03-04T05-06-07Z.tar.age', 'Check one backup']],
   'backup prune': [['ichor backup prune --dry-run', 'Show what retention would delete']],
   restore: [
-    ['ichor restore home.tar.age --rehearse', 'Prove the backup without touching the cluster'],
+    ['ichor restore home.tar.age --rehearse', 'Test the backup without touching the cluster'],
     ['ichor restore home.tar.age --dry-run', 'Show what a restore would erase'],
   ],
   recover: [['ichor recover --snapshot etcd.snapshot --dry-run', 'Show what a recovery would erase']],
-  'power status': [['ichor power status', 'Show the power of all machines']],
+  'power status': [['ichor power status', 'Show the power state of all machines']],
   'power on': [['ichor power on w-1', 'Power w-1 on']],
   'power off': [['ichor power off w-1 --soft', 'Drain w-1, and press its power button']],
   'power cycle': [['ichor power cycle w-1', 'Restart a node that hangs']],
@@ -115,7 +115,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor rotate all --confirm interrupt:all', 'Replace every secret after a leak'],
   ],
   'etcd status': [['ichor etcd status', 'Show the leader, and each size against the quota']],
-  'etcd alarms': [['ichor etcd alarms --clear', 'Make a full etcd take writes again']],
+  'etcd alarms': [['ichor etcd alarms --clear', 'Make a full etcd accept writes again']],
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [
     ['ichor kubeconfig', 'Merge the context into ~/.kube/config'],
@@ -133,7 +133,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'image schematic': [['ichor image schematic --node w-1', 'Print the schematic of w-1']],
   'image id': [['ichor image id schematic.yaml', 'Compute the id of a schematic']],
   'image submit': [['ichor image submit', 'Submit the schematics of all nodes']],
-  'image diff': [['ichor image diff', 'List the nodes whose image differs from the file']],
+  'image diff': [['ichor image diff', 'List the nodes whose image differs from the cluster file']],
   'image download': [['ichor image download cp-1 --to talos.iso', 'Download the ISO of cp-1']],
   'image usb': [
     ['ichor image usb cp-1', 'List the removable disks'],
@@ -226,6 +226,6 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'secrets recipients': [
     ['ichor secrets recipients secrets.sops.yaml', 'Update a file after you have edited .sops.yaml'],
   ],
-  'secrets save': [['ichor secrets save', 'Save the Secrets that `keep` names']],
+  'secrets save': [['ichor secrets save', 'Save the Secrets listed under `keep`']],
   completion: [['ichor completion fish > ~/.config/fish/completions/ichor.fish', 'Install completion for fish']],
 };

@@ -7,7 +7,7 @@ const IMPORT = 'The cluster file, what could not be carried over, and the differ
 const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   init: 'The path of the file, or its content with `--print`.',
   check: 'The findings. With `--live`, also what was found at each node.',
-  add: 'The machines that wait, or the node that was added.',
+  add: 'The waiting machines, or the node that was added.',
   discover: 'The machines that answered.',
   render: 'The machine config of each node.',
   plan: 'The plan, with its steps, differences, consents and findings, and the image of each node.',
@@ -26,7 +26,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   restore: `${RUN} With \`--rehearse\`, what the backup holds and what was proven.`,
   'backup create': 'The location and the manifest of the new backup.',
   'backup list': 'The backups, newest first.',
-  'backup verify': 'What the backup holds.',
+  'backup verify': 'The contents of the backup.',
   'backup prune': 'The backups, each with the rules that keep it.',
   rehearse: 'The events of the run, one per line, and then the status.',
   sim: 'The simulated machines and the replies to `--control`, one per line.',

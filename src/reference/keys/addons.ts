@@ -29,18 +29,18 @@ export const ADDON_KEYS: KeyEntries = {
   ],
   'features.NAME.install.version': [
     'The version of the add-on.',
-    'the running one; at first, the one that Ichor knows',
+    'the running version; for a new install, the one that Ichor knows',
     '"1.10.0"',
     'addon',
   ],
   'features.NAME.install.chart': [
-    'Another chart: a path, an `oci://` URL, or its name in `repository`.',
+    'An alternative chart: a path, an `oci://` URL, or its name in `repository`.',
     "the feature's own",
     'oci://registry.lan/charts/longhorn',
     'addon',
   ],
   'features.NAME.install.repository': [
-    'Another chart repository, such as a mirror.',
+    'An alternative chart repository, such as a mirror.',
     "the feature's own",
     'https://charts.home.example',
     'addon',
@@ -67,7 +67,7 @@ export const ADDON_KEYS: KeyEntries = {
   'gitops.argocd': ['Argo CD.', 'none', '{ repo: "https://git.example/home/ops", path: clusters/home }', 'addon'],
   'gitops.argocd.version': [
     'The version of the argo-cd chart.',
-    'the newest known at the first install, then what runs',
+    'the running version; for a new install, the newest known',
     '"9.0.3"',
     'addon',
   ],
@@ -108,13 +108,13 @@ export const ADDON_KEYS: KeyEntries = {
     'addon',
   ],
   'gitops.argocd.chart': [
-    'Another chart: a path, an `oci://` URL, or its name in `repository`.',
+    'An alternative chart: a path, an `oci://` URL, or its name in `repository`.',
     '`argo-cd`',
     'oci://registry.lan/charts/argo-cd',
     'addon',
   ],
   'gitops.argocd.repository': [
-    'Another chart repository, such as a mirror. The Git repository is `repo`.',
+    'An alternative chart repository, such as a mirror. The Git repository is `repo`.',
     '`https://argoproj.github.io/argo-helm`',
     'https://charts.home.example',
     'addon',
@@ -149,7 +149,7 @@ export const ADDON_KEYS: KeyEntries = {
   'gitops.flux': ['Flux.', 'none', '{ repo: "https://git.example/home/ops", path: clusters/home }', 'addon'],
   'gitops.flux.version': [
     'The Flux version.',
-    'the newest known at the first install, then what runs',
+    'the running version; for a new install, the newest known',
     '"2.9.4"',
     'addon',
   ],

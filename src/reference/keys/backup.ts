@@ -36,7 +36,7 @@ export const BACKUP_KEYS: KeyEntries = {
   'backup.s3.accessKeyId': ['The access key id.', '$AWS_ACCESS_KEY_ID', '{ env: S3_KEY_ID }', 'none'],
   'backup.s3.secretAccessKey': ['The secret access key.', '$AWS_SECRET_ACCESS_KEY', '{ env: S3_SECRET }', 'none'],
   'backup.recipients': [
-    'More age public keys that can decrypt backups, besides those of the secrets bundle.',
+    'Additional age public keys that can decrypt backups, besides those of the secrets bundle.',
     'none',
     '[age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]',
     'none',

@@ -58,7 +58,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'varies',
   ],
   literal: [
-    'Texts that look like unfilled variables and are meant literally in a machine config.',
+    'Strings in a machine config that look like unresolved variables but are meant literally.',
     'none',
     '["${HOME}"]',
     'none',
@@ -162,7 +162,7 @@ export const CLUSTER_KEYS: KeyEntries = {
   ],
   'keep.file': ['The SOPS file that holds them.', '`kept.sops.yaml`', 'secrets/kept.sops.yaml', 'none'],
   podImages: [
-    'Other images for the short-lived pods that Ichor runs, such as those of a mirror.',
+    'Alternative images for the short-lived pods that Ichor runs, for example from a mirror.',
     'none',
     '{ test: "registry.lan/busybox:1.37.0" }',
     'none',

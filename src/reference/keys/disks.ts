@@ -63,7 +63,7 @@ export const DISK_KEYS: KeyEntries = {
   ],
   'volumes.NAME.minSize': ['The smallest size with which Talos creates the volume.', 'none', '10GiB', 'live'],
   'volumes.NAME.maxSize': [
-    'The largest size. It can be a share of the free space (`60%`, Talos 1.12), or all but a part (`-100GiB`, Talos 1.13).',
+    'The largest size. It can be a share of the free space (`60%`, Talos 1.12), or all but a fixed amount (`-100GiB`, Talos 1.13).',
     'no limit',
     '60%',
     'volume',

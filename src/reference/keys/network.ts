@@ -22,13 +22,13 @@ export const NETWORK_KEYS: KeyEntries = {
   ],
   'network.nameservers': [
     'The DNS servers of the nodes.',
-    'from DHCP, else those of Talos',
+    "from DHCP, else Talos' defaults",
     '[1.1.1.1, 9.9.9.9]',
     'network',
   ],
   'network.timeservers': [
     'The NTP servers of the nodes.',
-    'from DHCP, else that of Talos',
+    "from DHCP, else Talos' default",
     '[time.cloudflare.com]',
     'live',
   ],
@@ -68,18 +68,18 @@ export const NETWORK_KEYS: KeyEntries = {
   ],
   'network.cni.cilium.version': [
     'The chart version.',
-    'the newest known at the first install, then what runs',
+    'the running version; for a new install, the newest known',
     '"1.20.0"',
     'addon',
   ],
   'network.cni.cilium.chart': [
-    'Another chart: a path, an `oci://` URL, or its name in `repository`.',
+    'An alternative chart: a path, an `oci://` URL, or its name in `repository`.',
     '`cilium`',
     'oci://registry.lan/charts/cilium',
     'addon',
   ],
   'network.cni.cilium.repository': [
-    'Another chart repository, such as a mirror.',
+    'An alternative chart repository, such as a mirror.',
     '`https://helm.cilium.io`',
     'https://charts.home.example',
     'addon',
@@ -93,7 +93,7 @@ export const NETWORK_KEYS: KeyEntries = {
   'network.cni.calico': ['Calico, installed by its operator.', 'none', '{ version: "3.31.0" }', 'addon'],
   'network.cni.calico.version': [
     'The Calico version.',
-    'the newest known at the first install, then what runs',
+    'the running version; for a new install, the newest known',
     '"3.31.0"',
     'addon',
   ],

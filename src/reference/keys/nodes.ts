@@ -14,7 +14,7 @@ export const NODE_KEYS: KeyEntries = {
     'required',
     '{ cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01" } }',
     'varies',
-    'A new node is installed. A renamed node needs `--confirm rename:NODE`. To take a node out, run `ichor remove`.',
+    'A new node is installed. A renamed node needs `--confirm rename:NODE`. To remove a node, run `ichor remove`.',
   ],
   'nodes.NAME.class': ['The class of the node.', 'none', 'gpu', 'varies'],
   'nodes.NAME.role': [
@@ -118,7 +118,7 @@ export const NODE_KEYS: KeyEntries = {
   ],
   'nodes.NAME.links[].addresses': ['Static addresses of the link.', 'none', '[10.0.9.1/24]', 'network'],
   'nodes.NAME.links[].dhcp': ['Runs DHCP on the link.', '`false`', 'true', 'network'],
-  'nodes.NAME.links[].mtu': ['The MTU of the link.', 'that of the driver', '9000', 'network'],
+  'nodes.NAME.links[].mtu': ['The MTU of the link.', "the driver's default", '9000', 'network'],
   'nodes.NAME.links[].routes': [
     'Static routes, in Talos syntax.',
     'none',
@@ -161,7 +161,7 @@ export const NODE_KEYS: KeyEntries = {
   'taints.NAME.value': ['The value of the taint.', 'none', '"true"', 'restart'],
   'taints.NAME.effect': ['The effect of the taint.', 'required', 'NoSchedule', 'restart'],
   certSANs: [
-    'More names and addresses for the certificates of the Talos API and the Kubernetes API.',
+    'Additional names and addresses for the certificates of the Talos API and the Kubernetes API.',
     'none',
     '[k8s.home.example]',
     'live',

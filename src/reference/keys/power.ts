@@ -23,7 +23,11 @@ const PLUG: Entries = {
   'credentials.username': ['The user name.', 'required', 'admin'],
   'credentials.password': ['The password.', 'required', '{ env: BMC_PASSWORD }'],
   outlet: ['The outlet of the machine.', 'the first: 0 on Shelly, 1 on Tasmota', '2'],
-  id: ["The plug's own MAC address. Another plug at that address is never switched.", 'none', '"a8:03:2a:00:00:01"'],
+  id: [
+    "The plug's own MAC address. Ichor never switches a plug that has a different one.",
+    'none',
+    '"a8:03:2a:00:00:01"',
+  ],
   acRestore: ['The firmware starts the machine when the power returns.', '`false`', 'true'],
   minWatts: ['The power draw in watts below which the machine counts as off.', 'none', '8'],
 };
@@ -35,7 +39,11 @@ function within(parent: string, entries: Entries): Entries {
 const DEVICE = '{ address: 10.0.9.11 }';
 
 const KEYS: Entries = {
-  power: ['How the machine is powered on and off. Several methods combine.', 'a person is asked', '{ wol: true }'],
+  power: [
+    'How the machine is powered on and off. You can combine several methods.',
+    'a person is asked',
+    '{ wol: true }',
+  ],
   ...within('power', {
     wol: ["Wake-on-LAN, to the machine's `mac`. It can only power on.", '`false`', 'true'],
     'wol.broadcast': ['Where the magic packet goes.', "the broadcast address of the node's subnet", '10.0.4.255'],
@@ -57,8 +65,8 @@ const KEYS: Entries = {
     ],
     'command.env': ['Secrets that the programs get as environment variables.', 'none', '{ TOKEN: { env: PDU_TOKEN } }'],
     manual: ['Asks you to act by hand if no other method can. With `false`, Ichor fails instead.', '`true`', 'false'],
-    'manual.on': ['What the person does to power the machine on.', 'none', 'press the left button on shelf 2'],
-    'manual.off': ['What the person does to cut its power.', 'none', 'pull the red plug'],
+    'manual.on': ['Instructions for powering the machine on by hand.', 'none', 'press the left button on shelf 2'],
+    'manual.off': ['Instructions for cutting its power by hand.', 'none', 'pull the red plug'],
     'manual.bootMenu': ['The key that opens its boot menu.', 'none', 'F12'],
     netboot: ['The firmware tries the network first, so `ichor serve netboot` chooses what boots.', '`false`', 'true'],
     redfish: ['A BMC that speaks Redfish.', 'none', DEVICE],
@@ -81,7 +89,7 @@ const KEYS: Entries = {
     bootTimeout: ['How long Talos may take to answer after a start.', '`20m`', '40m'],
     console: [
       "The address or command of the machine's console.",
-      'that of the BMC or PiKVM',
+      'the console of the BMC or PiKVM',
       'ssh -p 2200 root@10.0.9.11',
     ],
   }),

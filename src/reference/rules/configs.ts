@@ -19,7 +19,7 @@ export const CONFIG_RULES = {
   ],
   'cri-config-replaced': [
     'warning',
-    "A patch replaces containerd's whole config, which a later Talos may not start with.",
+    "A patch replaces containerd's whole config, which may keep a later Talos from starting.",
     'Write only the differences.',
   ],
   'cri-fragment': [

@@ -56,5 +56,5 @@ export const DISK_RULES = {
     'Use `size` alone, or the other two.',
   ],
   'volume-sizes-crossed': ['error', "A volume's `minSize` is larger than its `maxSize`.", 'Correct one.'],
-  'volume-without-disk': ['error', 'A volume names no disk.', 'Set `disk`, such as `system` or `nvme`.'],
+  'volume-without-disk': ['error', 'A volume does not specify a disk.', 'Set `disk`, such as `system` or `nvme`.'],
 } as const satisfies RuleEntries;

@@ -75,7 +75,7 @@ export const FEATURE_RULES = {
     "The GitOps tool's default manifests do not fit this cluster, such as its DNS domain.",
     "Follow the finding's hint.",
   ],
-  'gitops-tools': ['error', '`gitops` names both Argo CD and Flux.', 'Keep one.'],
+  'gitops-tools': ['error', '`gitops` sets both Argo CD and Flux.', 'Keep one.'],
   'gitops-values': [
     'error',
     'Argo CD has `manifests`, and also `values`, `chart` or `repository`, which apply only to the chart.',
@@ -112,7 +112,7 @@ export const FEATURE_RULES = {
   'newt-shared': [
     'warning',
     'Several nodes would use one Pangolin site, and only one can connect.',
-    'Name one node with `nodes`.',
+    'Select one node with `nodes`.',
   ],
   'nv-default-rt': [
     'notice',
@@ -122,7 +122,7 @@ export const FEATURE_RULES = {
   'proxmox-csi-host': [
     'error',
     "The Proxmox CSI driver does not know a node's Proxmox host.",
-    'Set `proxmox.node`, or leave the node out with `nodes`.',
+    'Set `proxmox.node`, or exclude the node with `nodes`.',
   ],
   'proxmox-csi-url': ['error', 'The Proxmox CSI driver has no API URL.', 'Set the option `url`.'],
   'ts-accept-own': [
@@ -157,7 +157,7 @@ export const FEATURE_RULES = {
   'unknown-feature-option': ['error', 'The feature has no such option.', '`ichor explain FEATURE` lists its options.'],
   'unknown-volume': [
     'error',
-    'A feature names a volume that the node does not have.',
+    'A feature refers to a volume that the node does not have.',
     'Fix the name, or declare the volume.',
   ],
   'zerotier-shared-identity': ['error', 'Several nodes would share one ZeroTier identity.', 'Remove `identity`.'],

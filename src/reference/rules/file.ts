@@ -6,19 +6,19 @@ export const FILE_RULES = {
   'duplicate-key': ['error', 'A map has the same key twice.', 'Merge the two entries.'],
   'empty-file': [
     'warning',
-    'A file that the cluster file names is empty.',
+    'A file that the cluster file refers to is empty.',
     'Save its content, or remove the reference.',
   ],
   'exec-not-allowed': [
     'error',
     'A file that `ichor watch --git` has fetched would run a command.',
-    'Take the command out, or add `--allow-exec`.',
+    'Remove the command, or add `--allow-exec`.',
   ],
   'extends-circle': ['error', 'Base files extend each other in a cycle.', 'Remove one `extends`.'],
   'file-not-found': [
     'error',
     'A base file, patch or values file does not exist.',
-    'Fix the path. It is relative to the file that names it.',
+    'Fix the path. It is relative to the file that refers to it.',
   ],
   'invalid-name': ['error', 'The name of a node, gate or variable has characters that are not allowed.', 'Rename it.'],
   'invalid-value': [
@@ -72,7 +72,7 @@ export const FILE_RULES = {
   'second-cluster-file': [
     'warning',
     'Both `cluster.yaml` and `cluster.yml` exist, and only one is read.',
-    'Delete one, or name it with `--file`.',
+    'Delete one, or select one with `--file`.',
   ],
   'secret-as-text': [
     'error or warning',
@@ -101,13 +101,13 @@ export const FILE_RULES = {
   ],
   'unknown-key': [
     'error',
-    'The cluster file has no such key at this place.',
+    'The cluster file has no such key at this level.',
     'Check the spelling and the indentation.',
   ],
   'variable-not-allowed': [
     'error',
     "A file that `ichor watch --git` has fetched reads one of the watcher's own secrets from the environment.",
-    'Use a variable of another name.',
+    'Use a different variable name.',
   ],
   'yaml-syntax': ['error', 'The file is not valid YAML, or is empty.', 'Fix the marked line.'],
 } as const satisfies RuleEntries;

@@ -42,7 +42,7 @@ export const IMAGE_RULES = {
     "An extension's digest cannot be verified, because the node has its own installer image.",
     'Pin the installer by its digest.',
   ],
-  'extension-renamed': ['notice', 'The extension has another name in this Talos version.', 'Use the new name.'],
+  'extension-renamed': ['notice', 'The extension has a different name in this Talos version.', 'Use the new name.'],
   'extension-twice': ['warning', 'An extension is listed twice.', 'Remove one.'],
   'extension-unavailable': [
     'error or warning',
@@ -65,7 +65,11 @@ export const IMAGE_RULES = {
     'Use `image.extensions`.',
   ],
   'gtt-hugepages': ['notice', 'Huge pages reduce the memory that the GPU can use.', 'Check that both fit.'],
-  'gtt-sizes-differ': ['warning', '`amdgpu.gttsize` and `ttm.pages_limit` name different sizes.', 'Make them equal.'],
+  'gtt-sizes-differ': [
+    'warning',
+    '`amdgpu.gttsize` and `ttm.pages_limit` specify different sizes.',
+    'Make them equal.',
+  ],
   'hardware-arch': [
     'error',
     'A hardware profile does not match the CPU architecture of the node.',
@@ -85,7 +89,7 @@ export const IMAGE_RULES = {
   'hardware-without-extension': ['notice', 'The hardware profile adds no extension.', 'Nothing to do.'],
   'image-pinned': [
     'any',
-    "The node has a fixed installer or schematic, so the file's extensions and kernel arguments are not built in.",
+    "The node has a fixed installer or schematic, so the cluster file's extensions and kernel arguments are not built in.",
     'Remove the pin, or make the lists match it.',
   ],
   'install-extensions-ignored': [
@@ -190,7 +194,7 @@ export const IMAGE_RULES = {
   ],
   'nvidia-pair': [
     'error or warning',
-    'The NVIDIA driver and the container toolkit are not both there.',
+    'A node has only one of the NVIDIA driver and the container toolkit.',
     'Add the missing one, or use the `nvidia` feature.',
   ],
   'nvidia-two-drivers': ['error', 'A node has both the open and the proprietary NVIDIA kernel modules.', 'Keep one.'],
@@ -202,7 +206,7 @@ export const IMAGE_RULES = {
   'overlay-unknown': [
     'error or warning',
     'The Image Factory has no such overlay.',
-    'Correct it, or name the board under `hardware`.',
+    'Correct it, or list the board under `hardware`.',
   ],
   'platform-mismatch': [
     'error or warning',
@@ -218,7 +222,7 @@ export const IMAGE_RULES = {
   'talos-known-bad': ['any', 'This Talos release has a known defect.', 'Use the release that the finding names.'],
   'talos-without-notes': [
     'notice',
-    'The Talos release came after this Ichor, so the plan cannot warn of its changes.',
+    'The Talos release is newer than this Ichor release, so the plan cannot warn of its changes.',
     'Read its release notes.',
   ],
   'talos-newer-than-catalogue': [
@@ -232,7 +236,7 @@ export const IMAGE_RULES = {
     'The Talos version is older than Ichor supports.',
     'Upgrade with talosctl first, one minor at a time.',
   ],
-  'two-boards': ['error or warning', 'A node names two boards.', 'Keep one.'],
+  'two-boards': ['error or warning', 'A node lists two boards.', 'Keep one.'],
   'unknown-hardware': ['error', 'The catalogue has no such hardware profile.', '`ichor explain hardware` lists them.'],
   'unknown-platform': ['error or warning', 'Talos has no such platform.', 'Fix the name.'],
 } as const satisfies RuleEntries;

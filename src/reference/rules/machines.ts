@@ -10,7 +10,7 @@ export const MACHINE_RULES = {
   'overlay-changes': [
     'warning',
     'The upgrade removes or replaces the overlay of a board.',
-    'Name the board under `hardware`.',
+    'List the board under `hardware`.',
   ],
   'power-miswired': [
     'warning',
@@ -46,7 +46,7 @@ export const MACHINE_RULES = {
   ],
   'etcd-elsewhere': [
     'error',
-    "A machine that is not in the file may hold this cluster's etcd.",
+    "A machine that is not in the cluster file may hold this cluster's etcd.",
     'Add it to the file, or reset it.',
   ],
   'etcd-member-removed': [
@@ -56,7 +56,7 @@ export const MACHINE_RULES = {
   ],
   'etcd-member-unnamed': [
     'error',
-    'etcd has a member that is not in the file.',
+    'etcd has a member that is not in the cluster file.',
     'Add it to the file, or run `ichor remove`.',
   ],
   'foreign-node': [
@@ -77,7 +77,7 @@ export const MACHINE_RULES = {
   'identity-mismatch': [
     'error',
     "Another machine answers at the node's address.",
-    'Correct `mac`, `uuid` or `serial`, or name the address with `--at`.',
+    'Correct `mac`, `uuid` or `serial`, or pass the address with `--at`.',
   ],
   'image-content': [
     'warning',
@@ -114,7 +114,7 @@ export const MACHINE_RULES = {
   ],
   'link-ambiguous': [
     'warning',
-    'The machine has several links, and the file does not say which gets the address.',
+    'The machine has several links, and the cluster file does not specify which one gets the address.',
     'Set `mac` or `link`.',
   ],
   'link-down': ['warning', 'The link that gets the address has no carrier.', 'Check the cable and the port.'],
@@ -141,7 +141,7 @@ export const MACHINE_RULES = {
   'node-edited': [
     'warning or notice',
     'Someone changed a label, annotation or taint on the Node by hand.',
-    'Put the change into the file, or undo it.',
+    'Put the change into the cluster file, or undo it.',
   ],
   'node-still-runs': [
     'error',
@@ -150,7 +150,7 @@ export const MACHINE_RULES = {
   ],
   'node-unnamed': [
     'error',
-    'The cluster has a Node that is not in the file.',
+    'The cluster has a Node that is not in the cluster file.',
     'Add it to the file, or run `ichor remove`.',
   ],
   'other-cni': [
@@ -161,7 +161,7 @@ export const MACHINE_RULES = {
   'other-gitops': [
     'error',
     'The cluster runs a different GitOps tool from the one in the cluster file.',
-    'Name the running tool under `gitops`, or uninstall that tool first.',
+    'Set `gitops` to the running tool, or uninstall that tool first.',
   ],
   'ranges-differ': [
     'error',
@@ -212,7 +212,7 @@ export const MACHINE_RULES = {
   ],
   'vm-network-and-address': [
     'error',
-    'A VM would get another address and another bridge or VLAN in one run.',
+    'A VM would change both its address and its bridge or VLAN in one run.',
     'Apply one change after the other, or rebuild the node.',
   ],
   'vm-not-adopted': [
@@ -244,7 +244,7 @@ export const MACHINE_RULES = {
   ],
   'volume-not-encrypted': [
     'error',
-    'The file encrypts a system volume, such as STATE, that exists unencrypted.',
+    'The cluster file enables encryption for a system volume, such as STATE, that already exists unencrypted.',
     'Run `ichor rebuild --node`.',
   ],
   'image-not-booted': [
@@ -270,7 +270,7 @@ export const MACHINE_RULES = {
   ],
   'volume-left': [
     'notice',
-    'A volume is no longer in the file, but its partition and data remain.',
+    'A volume is no longer in the cluster file, but its partition and data remain.',
     '`ichor wipe` frees the space.',
   ],
   'volume-sizes-inverted': ['error', "A volume's minimum size is above its maximum on this disk.", 'Correct one.'],

@@ -53,12 +53,12 @@ export const NETWORK_RULES = {
   ],
   'endpoint-on-tailnet': [
     'warning',
-    'The endpoint exists only in a tailnet, so the cluster fails with the tailnet.',
+    'The endpoint exists only in a tailnet, so the cluster fails if the tailnet does.',
     'Use an address on the LAN.',
   ],
   'endpoint-port': [
     'error',
-    'The port of `endpoint` is not that of the API servers.',
+    "The port of `endpoint` differs from the API servers' port.",
     'Correct it, or declare a load balancer with `endpoint.outside`.',
   ],
   'endpoint-without-port': [
@@ -74,7 +74,7 @@ export const NETWORK_RULES = {
   'firewall-drops-answers': [
     'warning',
     "A firewall rule covers the ephemeral ports, so it drops replies to the node's own requests.",
-    'Leave those ports out, or block by default.',
+    'Exclude those ports, or block by default.',
   ],
   'gateway-out-of-reach': [
     'error or warning',
@@ -176,17 +176,17 @@ export const NETWORK_RULES = {
   ],
   'overridden-by-patch': [
     'warning',
-    'A patch overrides an address, gateway or MTU that the file sets.',
+    'A patch overrides an address, gateway or MTU that the cluster file sets.',
     'Write the same value in both, or remove the link from the patch.',
   ],
   'pod-range-too-large': [
     'error',
-    'The pod CIDR is too large for the slices that nodes get, so the controller manager does not start.',
+    'The pod CIDR is too large for the size of the per-node subnets, so the controller manager does not start.',
     'Use a smaller CIDR.',
   ],
   'pod-range-too-small': [
     'error or warning',
-    'The pod CIDR has fewer slices than the cluster has nodes.',
+    'The pod CIDR has fewer per-node subnets than the cluster has nodes.',
     'Use a larger CIDR, or set `node-cidr-mask-size`.',
   ],
   'ranges-of-one-family': [

@@ -35,7 +35,7 @@ export const NODE_RULES = {
   'usb-behind-disk': [
     'notice',
     'A Talos USB drive never leads to maintenance mode while the disk has a config. If the drive boots first, it halts the machine or runs its own Talos.',
-    'Put the disk first in the boot order, and the drive behind it.',
+    'Put the disk first in the boot order, and the drive after it.',
   ],
   'boot-through-media': [
     'warning',
@@ -46,10 +46,10 @@ export const NODE_RULES = {
   'boot-without-bmc': ['warning', 'A node boots by Redfish, but has no BMC.', 'Set `power.redfish`.'],
   'boot-without-server': [
     'notice',
-    'A node boots from the network, but the file names no boot server.',
+    'A node boots from the network, but the cluster file sets no boot server.',
     'Set `boot.server`, or pass `--server` to `ichor export netboot`.',
   ],
-  'canary-unknown': ['error', '`limits.canary` names a node that is not in the file.', 'Fix the name.'],
+  'canary-unknown': ['error', '`limits.canary` names a node that is not in the cluster file.', 'Fix the name.'],
   'config-over-http': [
     'warning',
     "A node fetches its machine config over plain HTTP, with the cluster's keys in it.",
@@ -100,7 +100,7 @@ export const NODE_RULES = {
     'A patch sets taints on a worker, which Kubernetes does not let a kubelet change.',
     'Move them to `taints`.',
   ],
-  'unknown-node': ['error', 'A feature names a node that is not in the file.', 'Fix the name.'],
+  'unknown-node': ['error', 'A feature names a node that is not in the cluster file.', 'Fix the name.'],
   'vm-balloon': [
     'error or warning',
     'Ballooning can take memory that Kubernetes has promised to pods, or `balloon` exceeds `memory`.',
@@ -128,7 +128,7 @@ export const NODE_RULES = {
   ],
   'vm-on-other-host': [
     'notice',
-    'A VM is on another Proxmox host than the cluster file names.',
+    "A VM's Proxmox host differs from the one in the cluster file.",
     'Migrate the VM, or correct `proxmox.node`.',
   ],
   'vm-one-host': [
@@ -138,7 +138,7 @@ export const NODE_RULES = {
   ],
   'vm-platform': [
     'any',
-    "The node's platform has no ISO that a Proxmox VM can boot, or takes no address from Proxmox.",
+    "The node's platform has no ISO that a Proxmox VM can boot, or cannot get its address from Proxmox.",
     'Set `platform: nocloud`.',
   ],
   'vm-mtu': [
@@ -146,11 +146,7 @@ export const NODE_RULES = {
     'A link has a larger MTU than its network card in Proxmox, so the kernel refuses it.',
     'Set `mtu` only under `proxmox`.',
   ],
-  'vm-nic-mac': [
-    'error',
-    'A further network card has a multicast MAC address, or that of another card.',
-    'Leave `mac` out.',
-  ],
+  'vm-nic-mac': ['error', 'An additional network card has a multicast or duplicate MAC address.', 'Leave `mac` out.'],
   'vm-scsihw': [
     'warning',
     'The SCSI controller is not VirtIO. It is slow, and `install.disk: virtio` does not match its disk.',

@@ -5,17 +5,17 @@ export const REBUILD_RULES = {
   'not-reinstalled': [
     'warning',
     'A rebuild does not reinstall some of the running workloads.',
-    'Add them to the file or to Git.',
+    'Add them to the cluster file or to Git.',
   ],
   'rebuild-continues': [
     'warning',
     'A node has the mark of an unfinished rebuild, so this run only finishes that rebuild.',
     'To wipe the machines once more, add `--again`.',
   ],
-  'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Name the CNI in `network.cni`.'],
+  'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Set `network.cni`.'],
   'secrets-outlive': [
     'notice',
-    'The Secrets under `keep` are saved before the cluster ends.',
+    'The Secrets under `keep` are saved before the cluster is destroyed.',
     'Keep the file with the saved Secrets.',
   ],
   'volumes-lost': [
@@ -25,7 +25,7 @@ export const REBUILD_RULES = {
   ],
   'volumes-outlive': [
     'warning',
-    'Persistent volumes on outside storage stay when the cluster ends, and nothing refers to them any more.',
+    'Persistent volumes on external storage remain after the cluster is destroyed, and nothing refers to them any more.',
     'Save their manifests to use them again, or delete their claims first.',
   ],
   'workloads-unread': [

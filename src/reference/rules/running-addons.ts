@@ -5,7 +5,7 @@ export const RUNNING_ADDON_RULES = {
   'addon-edited': [
     'warning',
     'Somebody has changed an object of an add-on.',
-    'Put the change into the file, or undo it with `--confirm overwrite:addon/NAME`.',
+    'Put the change into the cluster file, or undo it with `--confirm overwrite:addon/NAME`.',
   ],
   'addon-immutable': [
     'error',
@@ -34,7 +34,7 @@ export const RUNNING_ADDON_RULES = {
   ],
   'leftover-addon': [
     'warning or notice',
-    'The cluster has an add-on that the file no longer names.',
+    'The cluster has an add-on that is no longer in the cluster file.',
     'Put the add-on back in the cluster file, or remove it with `--confirm remove:addon/NAME`.',
   ],
 } as const satisfies RuleEntries;

@@ -16,17 +16,17 @@ export const RUN_RULES = {
   'restore-upgrades': [
     'warning',
     'The control planes run a Kubernetes that is one minor version newer than the backup.',
-    'None, if that upgrade had worked before.',
+    'Nothing to do, if that upgrade succeeded before.',
   ],
   'address-taken': [
     'error',
     'A node would move to an address that another node has.',
-    'Choose a free address. Swap two addresses by way of a third.',
+    'Choose a free address. To swap two addresses, use a temporary third one.',
   ],
   'already-installed': [
     'error or warning',
     'Talos is already on the disk, so it boots that installation instead of installing again.',
-    'Reset the installation from the boot menu to install anew.',
+    'To reinstall, reset the installation from the boot menu.',
   ],
   'api-version-removed': [
     'warning',
@@ -84,17 +84,17 @@ export const RUN_RULES = {
     "A node's machine config could not be read, so it is not compared.",
     'The finding says why.',
   ],
-  'confirm-unknown': ['warning', 'A `--confirm` value names nothing in this cluster.', 'Check the spelling.'],
+  'confirm-unknown': ['warning', 'A `--confirm` value matches nothing in this cluster.', 'Check the spelling.'],
   'not-in-effect': [
     'warning',
-    'A key of the file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
+    'A key of the cluster file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
     'Make the change that the finding names, or write the current value into the cluster file.',
   ],
   'effect-unread': ['warning', 'Ichor could not read whether a setting has taken effect.', 'Run the command again.'],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
   downgrade: [
     'warning',
-    'The file names an older version than the cluster runs.',
+    'The cluster file specifies an older version than the cluster runs.',
     'Update the file, or confirm with `downgrade:NODE`.',
   ],
   'drain-budget': [
@@ -154,7 +154,7 @@ export const RUN_RULES = {
   ],
   'encryption-removed': [
     'error',
-    'The file has no keys for an encrypted volume, so the node would not boot.',
+    'The cluster file has no keys for an encrypted volume, so the node would not boot.',
     'Restore `encryption`.',
   ],
   'endpoint-gap': [
@@ -180,8 +180,8 @@ export const RUN_RULES = {
   ],
   'stray-ca': [
     'warning',
-    'Nodes accept a CA or a service account key that neither the bundle nor the file names.',
-    'Finish the rotation that added it, drop it with `ichor rotate`, or name it in a patch.',
+    'Nodes accept a CA or a service account key that is in neither the bundle nor the cluster file.',
+    'Finish the rotation that added it, drop it with `ichor rotate`, or declare it in a patch.',
   ],
   'no-bundle-copy': [
     'warning',
@@ -190,7 +190,7 @@ export const RUN_RULES = {
   ],
   'not-rotated': [
     'warning',
-    '`ichor rotate all` leaves out a secret that this cluster cannot rotate.',
+    '`ichor rotate all` skips a secret that this cluster cannot rotate.',
     'Follow the hint of the finding, then rotate that secret.',
   ],
   'etcd-kept-alone': [
@@ -243,12 +243,12 @@ export const RUN_RULES = {
   'manifest-deleted': [
     'warning',
     "An object of Talos' built-in manifests is missing, and restoring it could do harm.",
-    'Switch it off in the file, or create it again.',
+    'Disable it in the cluster file, or recreate it.',
   ],
   'manifest-updated': ['notice', "The run updates objects from Talos' manifests.", 'Nothing to do.'],
   'may-stay-on': [
     'warning',
-    'The Kubernetes API does not answer, so Ichor cannot find nodes that are not in the file.',
+    'The Kubernetes API does not answer, so Ichor cannot find nodes that are not in the cluster file.',
     'Check for other machines before you cut the power.',
   ],
   'move-outside': [
@@ -268,7 +268,7 @@ export const RUN_RULES = {
   ],
   'new-cluster': [
     'warning',
-    'The run creates a new, empty cluster, and ends the pods on nodes of the old one.',
+    'The run creates a new, empty cluster, and stops the pods on nodes of the old one.',
     'Stop if a control plane may still have etcd data.',
   ],
   'node-disk-pressure': [
@@ -280,7 +280,7 @@ export const RUN_RULES = {
   'no-way-back': [
     'error',
     'After the wipe, Ichor would not be able to reach the machine in maintenance mode.',
-    'Follow the hint, or give `--confirm skip:way-back/NODE` if you can bring it back yourself.',
+    'Follow the hint, or pass `--confirm skip:way-back/NODE` if you can bring it back yourself.',
   ],
   'kubespan-stale-peer': [
     'warning',
@@ -310,7 +310,7 @@ export const RUN_RULES = {
   'renumbering-unseen': [
     'error',
     'A node does not answer, and may still have its old address.',
-    'Name its address with `--at`.',
+    'Pass its address with `--at`.',
   ],
   'reservation-differs': [
     'warning',
@@ -319,12 +319,12 @@ export const RUN_RULES = {
   ],
   'stays-on': [
     'warning',
-    'Ichor cannot shut down a Node that is not in the file or does not answer.',
+    'Ichor cannot shut down a Node that is not in the cluster file or does not answer.',
     'Press its power button before you cut the power.',
   ],
   'stored-config': [
     'warning',
-    'A node has a staged config that the file does not ask for.',
+    'A node has a staged config that the cluster file does not ask for.',
     '`ichor reboot` activates it. To drop it, apply the running config with talosctl.',
   ],
   'talos-change': [
@@ -334,7 +334,7 @@ export const RUN_RULES = {
   ],
   'talos-downgrade': [
     'error or warning',
-    'The file names an older Talos minor than the node runs.',
+    'The cluster file specifies an older Talos minor than the node runs.',
     'Update the file, or use `ichor rollback`.',
   ],
   'talos-upgrade-skips-minor': ['error', 'The upgrade skips a Talos minor.', 'Upgrade one minor at a time.'],
@@ -356,7 +356,7 @@ export const RUN_RULES = {
   ],
   'volumes-stay': [
     'notice',
-    'The wipe of the node leaves these volumes or disks.',
+    'Wiping the node leaves these volumes or disks intact.',
     'Erase them with `ichor reset NODE VOLUME` first if they must go.',
   ],
   'way-back-unseen': [
